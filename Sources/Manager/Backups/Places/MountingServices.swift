@@ -99,9 +99,12 @@ package struct MountingServices {
 
     /// The uses of a volume as its backup keeps them.
     func savedUses(of record: ClusterVolume) -> [VolumeBackup.Use] {
-        uses(of: record).map {
-            VolumeBackup.Use(
-                service: $0.service.name ?? "", stack: $0.service.spec.stack, paths: $0.mounts.map(\.target))
+        uses(of: record).map { use in
+            var saved = VolumeBackup.Use(
+                service: use.service.name ?? "", stack: use.service.spec.stack, paths: use.mounts.map(\.target))
+            let partial = use.mounts.filter { $0.volumeOptions?.subpath?.isEmpty == false }.map(\.target)
+            saved.partialPaths = partial.isEmpty ? nil : partial
+            return saved
         }
     }
 

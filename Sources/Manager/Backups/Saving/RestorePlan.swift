@@ -15,7 +15,13 @@ package struct RestorePlan {
     /// Restores one volume. On another node, the other volumes of its tasks come with it.
     init(_ backup: VolumeBackup, _ request: OperationRequest, _ rules: OperationRules) throws {
         backupID = backup.backupID
-        operations = [try rules.recovery(of: backup, request)]
+        // A volume that a service still uses is restored under its own name only.
+        let targets = RestoreTargets(view: rules.view)
+        let rows = request.name == nil ? targets.rows(for: backup) : [backup]
+        try rules.checkRights(forFolders: [backup.volume])
+        operations = try (rows.contains(backup) ? [backup] : rows).map { try rules.recovery(of: $0, request) }
+        if request.name == nil { warnings = targets.warnings(for: backup) }
+        warnOfNewPlaces(in: rules.view.snapshot)
         warnOfEarlierBackups(in: rules.view.snapshot)
     }
 
@@ -31,6 +37,7 @@ package struct RestorePlan {
             selection.coverage(of: record) != .noData
                 && scope.includes(record.volume, slots: record.slots, uses: selection.services.savedUses(of: record))
         }
+        let targets = RestoreTargets(view: view, scope: scope)
         let rows = { (backup: ClusterBackup) in
             backup.volumeBackups.compactMap { snapshot.get(VolumeBackup.self, $0) }.filter { scope.includes($0) }
         }
@@ -44,7 +51,9 @@ package struct RestorePlan {
                 .notFound,
                 (chosen.map { "the backup \($0.id) has no data" } ?? "there is no backup") + " of \(title.prefix(300))")
         }
-        guard let backup = chosen ?? candidates.last(where: { Self.hasAll(of: places, $0, rows($0)) }) else {
+        // A previous place needs no data of its own once its backup goes to the current one.
+        let covering = { (backup: ClusterBackup) in rows(backup) + targets.rows(for: rows(backup)) }
+        guard let backup = chosen ?? candidates.last(where: { Self.hasAll(of: places, $0, covering($0)) }) else {
             throw Refusal(
                 .invalid,
                 "no backup has all data of \(title). With '--backup \(newest.id)', the plan shows what the newest one lacks"
@@ -52,7 +61,7 @@ package struct RestorePlan {
         }
         backupID = backup.id
         if backup.id != newest.id { warnings.append("the newer backup \(newest.id) lacks some data of \(title)") }
-        let restored = rows(backup)
+        let restored = targets.rows(for: rows(backup))
         // The backup of another stack's data is no reason to leave this one's own data as it is.
         let shared = places.filter { view.shows($0) && snapshot.isUp($0.nodeID) }.compactMap { record in
             rules.sharing(of: record).map { (record: record, reason: $0) }
@@ -60,8 +69,11 @@ package struct RestorePlan {
         let own = restored.filter { row in !shared.contains { row.isOf($0.record) } }
         try add(own.isEmpty ? restored : own, request, rules)
         warnings += shared.map { "\($0.reason), so it is not restored" }
+        warnings += rows(backup).flatMap { targets.warnings(for: $0) }
+        warnOfNewPlaces(in: snapshot)
         warnOfEarlierBackups(in: snapshot)
-        let kept = places.filter { record in view.shows(record) && !restored.contains { $0.isOf(record) } }
+        let saved = covering(backup)
+        let kept = places.filter { record in view.shows(record) && !saved.contains { $0.isOf(record) } }
         warnings += kept.map { "\($0.volume.shortName) on \($0.hostname) is not in the backup, and is not restored" }
     }
 
@@ -73,7 +85,12 @@ package struct RestorePlan {
 
     private mutating func add(_ rows: [VolumeBackup], _ request: OperationRequest, _ rules: OperationRules) throws {
         // The lack of a right must not be hidden by another refusal.
-        for row in rows { try rules.view.check(.write, row) }
+        for row in rows {
+            // A row for another place has the labels of that place.
+            let saved = rules.view.snapshot.get(VolumeBackup.self, row.id) ?? row
+            try rules.view.check(.write, saved)
+            try rules.checkRights(forFolders: [saved.volume])
+        }
         // Newest first: a restore on another node takes the other volumes of its tasks from the same backup or an earlier one.
         for row in rows.sorted(by: { ($0.createdAt, $0.id) > ($1.createdAt, $1.id) }) {
             try add(row, request, rules)
@@ -91,7 +108,7 @@ package struct RestorePlan {
     /// Volumes with the same two nodes share an operation, so that their tasks stop once and never run with a part of the data.
     private mutating func add(_ row: VolumeBackup, _ wanted: OperationRequest, _ rules: OperationRules) throws {
         let isCovered = { (operation: VolumeOperation) in
-            operation.backupIDs.values.contains(row.id)
+            operation.backupIDs[row.volume.name] == row.id
                 || operation.backupIDs[row.volume.name] == nil
                     && operation.volumes.contains { $0.name == row.volume.name }
         }
@@ -124,6 +141,17 @@ package struct RestorePlan {
         operations.append(next)
     }
 
+    private mutating func warnOfNewPlaces(in snapshot: Snapshot) {
+        for operation in operations where !operation.sourceID.isEmpty {
+            for volume in operation.volumes {
+                guard let row = operation.backupIDs[volume.name].flatMap({ snapshot.get(VolumeBackup.self, $0) }),
+                    row.volume.name != volume.name
+                else { continue }
+                warnings.append("the backup of \(row.displayName) goes to \(volume.shortName), which has replaced it")
+            }
+        }
+    }
+
     private mutating func warnOfEarlierBackups(in snapshot: Snapshot) {
         let rows = operations.flatMap { $0.backupIDs.values.sorted() }.compactMap {
             snapshot.get(VolumeBackup.self, $0)
@@ -138,7 +166,8 @@ package struct RestorePlan {
             summary.backupID = backupID
             summary.volumes = operation.volumes.map { volume in
                 let row = operation.backupIDs[volume.name].flatMap { overview.snapshot.get(VolumeBackup.self, $0) }
-                return volume.owner == nil ? volume.name : row?.displayName ?? volume.shortName
+                let saved = row?.volume.name == volume.name ? row?.displayName : nil
+                return volume.owner == nil ? volume.name : saved ?? volume.shortName
             }
             return summary
         }

@@ -26,6 +26,23 @@ enum RestartSupervisor {
         }
     }
 
+    /// Stops a task for work on its data. It gets a successor even if its restart policy is `none`, because it has not exited by itself.
+    static func interrupt(_ task: ClusterTask, _ draft: inout Draft) {
+        guard draft.snapshot.read(ClusterTask.self, task.id, { $0.desiredState <= .running }) == true else { return }
+        defer { draft.desire(.shutdown, of: task) }
+        guard let service = draft.snapshot.get(Service.self, task.serviceID), !service.spec.isOneTimeCommand,
+            !service.spec.isStopped, !RestartPolicy.wantsReplacement(of: task, in: service)
+        else { return }
+        if let main = task.mainTask {
+            // Members start again with their main task.
+            if let main = draft.snapshot.get(ClusterTask.self, main.id) { interrupt(main, &draft) }
+        } else if !draft.snapshot.taskSet(ofService: service.id).contains(where: {
+            $0.id != task.id && $0.desiredState <= .running && Slot.key(of: $0) == Slot.key(of: task)
+        }) {
+            replace(task, in: service, like: FormerVersion(of: service, draft).model(after: task, draft), &draft)
+        }
+    }
+
     /// Makes the task that follows `previous` in its slot: after the restart delay if that one ended of itself.
     ///
     /// - Parameter model: see `FormerVersion`.

@@ -41,7 +41,7 @@ enum OperationPlanner {
         }
         guard operation.phase == .stopping else { return }
         let tasks = VolumeGroup(of: operation, snapshot).tasks
-        for task in tasks where task.mainTask == nil { draft.desire(.shutdown, of: task) }
+        for task in tasks where task.mainTask == nil { RestartSupervisor.interrupt(task, &draft) }
         if tasks.isEmpty || operation.course.origin == .backup && hasLostSource(operation, snapshot, at: draft.now) {
             operation.advance()
         }

@@ -5,7 +5,7 @@ import Store
 /// The further rules for operations on folders of the nodes.
 extension OperationRules {
     /// A folder is a part of its node, so reading or writing its files takes the right that mounting it takes.
-    func checkRights(forFolders volumes: [NodeVolume]) throws(Refusal) {
+    package func checkRights(forFolders volumes: [NodeVolume]) throws(Refusal) {
         for volume in volumes where volume.isFolder {
             try view.check(.admin, .service, with: volume.labels, for: "the folder \(volume.name) of a node")
         }

@@ -104,6 +104,8 @@ public struct VolumeBackup: ClusterObject {
         public var stack: String?
         /// Where its containers mount the volume.
         public var paths: [String]
+        /// Those of `paths` at which only a subdirectory of the volume is mounted.
+        public var partialPaths: [String]?
 
         public init(service: String, stack: String?, paths: [String]) {
             self.service = service
@@ -115,6 +117,7 @@ public struct VolumeBackup: ClusterObject {
             case service = "Service"
             case stack = "Stack"
             case paths = "Paths"
+            case partialPaths = "PartialPaths"
         }
     }
 

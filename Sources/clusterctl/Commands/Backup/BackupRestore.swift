@@ -47,7 +47,7 @@ enum BackupRestore: Command {
         if let title = scope.title { return try await restore(scope, called: title, arguments, in: session) }
         guard let name = arguments.positionals.first else { throw arguments.usage("give VOLUME, --stack or --service") }
         if arguments.flag("cancel") {
-            let known = try await session.volumeBackups(named: name, in: nil).map(\.value.volume.shortName)
+            let known = try await targets(of: session.volumeBackups(named: name, in: nil).map(\.value), in: session)
             let names = arguments.value("as").map { [$0] } ?? known + [name]
             return try await cancel(names, called: "the volume \(name)", in: session)
         }
@@ -71,7 +71,7 @@ enum BackupRestore: Command {
         }
         guard !arguments.flag("cancel") else {
             let rows = try await session.volumeBackups(named: nil, in: nil, of: scope)
-            return try await cancel(rows.map(\.value.volume.shortName), called: title, in: session)
+            return try await cancel(targets(of: rows.map(\.value), in: session), called: title, in: session)
         }
         if let stack = scope.stack, try await session.engine.services(inStack: stack).isEmpty {
             if try await RemovedStack(name: stack, arguments: arguments, session: session).restore() { return }
@@ -108,6 +108,13 @@ enum BackupRestore: Command {
         }
         let begun = try await send(isPlan: false, backupID: plans.first?.backupID)
         if !arguments.flag("detach") { try await OperationWait.run(begun, in: session) }
+    }
+
+    /// The names of the volumes that these backups may be restored to: their own, and those that their slots use now.
+    private static func targets(of rows: [VolumeBackup], in session: Session) async throws -> [String] {
+        let slots = Set(rows.flatMap(\.slots))
+        let operations = try await OperationWait.list(in: session).filter { $0.slots.contains(where: slots.contains) }
+        return rows.map(\.volume.shortName) + operations.flatMap(\.volumes)
     }
 
     private static func cancel(_ volumes: [String], called title: String, in session: Session) async throws {

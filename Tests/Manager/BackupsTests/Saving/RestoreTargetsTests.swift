@@ -1,0 +1,84 @@
+import Model
+import Platform
+import Store
+import TestSupport
+import Testing
+
+@testable import Backups
+@testable import ControlAPI
+@testable import ManagerTestSupport
+@testable import Planning
+
+@Suite(.timeLimit(.minutes(10)), .besideOthers) struct RestoreTargetsTests {
+    private let shop = BackupScope(stack: "shop")
+
+    /// The service `shop_db` on `node1` has a backup of the volume `old`, and has had other mounts since.
+    private func cluster(now mounts: [Mount], change: (inout ServiceSpec) -> Void = { _ in }) async throws
+        -> BackedUpCluster
+    {
+        var cluster = try BackedUpCluster()
+        try cluster.world.deploy(
+            "shop_db", volumes: ["old"], labels: [StackLabel.name: "shop"], on: "node.hostname==node1", change: change)
+        try await cluster.run()
+        try cluster.world.updateService("shop_db") { $0.taskTemplate.containerSpec?.mounts = mounts }
+        try cluster.world.settle()
+        return cluster
+    }
+
+    private func rules(_ cluster: BackedUpCluster) -> OperationRules {
+        OperationRules(view: AccessView(whole: cluster.world.snapshot), now: cluster.world.now)
+    }
+
+    private func oldBackup(_ cluster: BackedUpCluster) throws -> VolumeBackup {
+        try #require(cluster.world.snapshot.all(VolumeBackup.self).first { $0.volume.name == "old" })
+    }
+
+    private func summaries(_ plan: RestorePlan, _ cluster: BackedUpCluster) -> [OperationSummary] {
+        plan.summaries(VolumeOverview(cluster.world.snapshot, nil, at: cluster.world.now))
+    }
+
+    @Test func backupOfThePreviousVolumeFillsTheCurrentOne() async throws {
+        let cluster = try await cluster(now: FolderWorld.mounts(["new:/v0"]))
+        let plans = [
+            try RestorePlan(shop, from: nil, OperationRequest(), rules(cluster)),
+            try RestorePlan(try oldBackup(cluster), OperationRequest(), rules(cluster)),
+        ]
+        for plan in plans {
+            let summaries = summaries(plan, cluster)
+            #expect(summaries.map(\.volumes) == [["new"]])
+            #expect(summaries.last?.warnings == ["the backup of old goes to new, which has replaced it"])
+        }
+    }
+
+    @Test func backupThatHasBothVolumesRestoresEachInItsOwnPlace() async throws {
+        var cluster = try await cluster(now: FolderWorld.mounts(["new:/v0"]))
+        try await cluster.run()
+        let summaries = summaries(try RestorePlan(shop, from: nil, OperationRequest(), rules(cluster)), cluster)
+        #expect(summaries.map(\.volumes) == [["new", "old"]] && summaries.last?.warnings == nil)
+    }
+
+    @Test func mountOfASubdirectoryIsNotFilledAndThePlanSaysSo() async throws {
+        var part = Mount(type: .volume, source: "new", target: "/v0")
+        part.volumeOptions = Mount.VolumeOptions()
+        part.volumeOptions?.subpath = "part"
+        let cluster = try await cluster(now: [part])
+        let summaries = summaries(try RestorePlan(try oldBackup(cluster), OperationRequest(), rules(cluster)), cluster)
+        #expect(summaries.map(\.volumes) == [["old"]])
+        #expect(summaries.last?.warnings?.first?.hasPrefix("shop_db now mounts new at /v0, and does not get") == true)
+    }
+
+    @Test(arguments: [true, false])
+    func operationOnThePreviousVolumeEndsAndRestartsTheServiceOnce(hasRestarts: Bool) async throws {
+        var cluster = try await cluster(now: FolderWorld.mounts(["new:/v0"])) {
+            if !hasRestarts { $0.taskTemplate.restartPolicy = RestartPolicy(condition: RestartPolicy.Condition.none) }
+        }
+        let before = cluster.world.snapshot.tasks(ofService: "shop_db").count
+        let operation = try rules(cluster).recovery(of: try oldBackup(cluster), OperationRequest())
+        try cluster.world.commit { try $0.put(operation) }
+        try cluster.world.settle()
+        try cluster.finishOperation()
+        #expect(cluster.world.snapshot.operations.map(\.phase) == [.done])
+        #expect(cluster.world.nodes("shop_db") == ["node1"])
+        #expect(cluster.world.snapshot.tasks(ofService: "shop_db").count == before + 1)
+    }
+}
