@@ -24,6 +24,7 @@ extension Story {
         Story("csi", seconds: 55, needs: "docker", "python3"),
         Story("daemon-crash", seconds: 60),
         Story("dashboard-site", seconds: 40, needs: "haproxy", "python3"),
+        Story("data-changes", seconds: 25, needs: "restic"),
         Story("data-guard", seconds: 35, needs: "docker", "btrfs", "restic"),
         Story("database-files", seconds: 30),
         Story("demo", seconds: 55, script: "deploy/demo/run", cleanup: "deploy/demo/down"),

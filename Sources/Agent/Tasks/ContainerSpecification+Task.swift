@@ -37,6 +37,7 @@ extension ContainerSpecification {
             if task.data?.createdMounts?.contains(written.target) == true { mount.createsSource = true }
             if written.type == .tmpfs { mount.tmpfsOptions = spec.tmpfsOptions(at: written.target) }
             mount.copiedFrom = task.data?.copies?[written.target]
+            if task.data?.requiredCopies?.contains(written.target) == true { mount.requiresCopy = true }
             // The copy needs an empty volume.
             if mount.copiedFrom != nil {
                 mount.volume?.skipsImageContent = true

@@ -49,7 +49,7 @@ struct HandoverRule {
         if !node.keepsBoundTasks || task.status.reason == .displaced { return true }
         if service.spec.isGlobal, node.isDrained || !service.fits(on: node) { return true }
         // Its data cannot be in two places.
-        if !task.spec.clusterMounts.isEmpty { return true }
+        if !task.spec.clusterMounts.isEmpty || before.isAboutToCopyData(of: task) { return true }
         if ServiceGroups(before).hasLocalVolume(task, before),
             node.status.state == .down || before.operations.contains(where: { !$0.phase.isOver })
         {

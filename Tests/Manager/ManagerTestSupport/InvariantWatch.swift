@@ -108,7 +108,7 @@ struct InvariantWatch {
         {
             return true
         }
-        if new.status.reason == .displaced { return true }
+        if new.status.reason == .displaced || before.isAboutToCopyData(of: task) { return true }
         // Its node has a condition, and has not started it.
         if task.status.state < .running, before.get(Node.self, task.nodeID ?? "")?.conditions != nil { return true }
         // Its move was cancelled, or the task that it was to move has finished its work.
@@ -285,6 +285,16 @@ extension ClusterTask {
 }
 
 extension Snapshot {
+    /// Whether another task on its node is prepared to copy a place that the task mounts.
+    func isAboutToCopyData(of task: ClusterTask) -> Bool {
+        let sources = task.dataMounts(nodeID: task.nodeID ?? "", nil).map(\.source)
+        return tasks(onNode: task.nodeID ?? "").contains { other in
+            let copied = (other.data?.copies ?? [:]).values
+            return other.status.state == .ready
+                && copied.contains { source in sources.contains { FolderPath.overlap($0, source) } }
+        }
+    }
+
     /// Whether a task was created to move this one, and has not ended.
     func hasSuccessor(_ task: ClusterTask) -> Bool {
         taskSet(ofService: task.serviceID).contains { $0.movesFrom == task.id && !$0.status.state.isTerminal }

@@ -18,6 +18,7 @@ extension ContainerEngine {
             try await checkPreviousData(of: record, image: image)
             let specification = try self.record(id).specification
             try await checkBindSources(of: specification, createsMissing: false)
+            try await checkCopyTargets(of: specification)
             try await containerVolumes.create(for: specification)
             let bundle = try await bundle(specification, image)
             // The network of a standalone container is known only at its start, and so are the paths of plugins' volumes.

@@ -6,6 +6,8 @@ package struct FolderContent: Sendable {
     package static let workPrefix = ".martlet-"
     /// Made by `mkfs` at the top of a file system.
     package static let lostAndFound = "lost+found"
+    /// Files that keep an otherwise empty directory in a git repository.
+    private static let placeholders: Set = [".gitkeep", ".keep", ".gitignore"]
 
     let directory: String
     private let loop: EventLoop
@@ -35,15 +37,24 @@ package struct FolderContent: Sendable {
         try await run("sync", "--", directory, target)
     }
 
-    /// Copies the content of another directory here, unless this one has some. It appears only when the copy is complete.
+    /// The first entry that keeps `fill` from copying to a directory; nil if there is none, or a copy has only to be completed. Blocks.
+    static func obstacleToCopy(in directory: String) throws(SystemError) -> String? {
+        guard Files.isDirectory(directory), !Files.exists("\(directory)/\(workPrefix)copied") else { return nil }
+        return try Files.list(directory).filter { isData($0) && !placeholders.contains($0) }.min()
+    }
+
+    /// Copies the content of another directory here, unless this one has more than placeholders. It appears only when the copy is complete.
     package func fill(from source: String) async throws {
         let incomplete = "\(directory)/\(Self.workPrefix)copying"
         let complete = "\(directory)/\(Self.workPrefix)copied"
         if !Files.exists(complete) {
-            guard try Self.isEmpty(directory) else { return }
+            guard try Self.obstacleToCopy(in: directory) == nil else { return }
             try await run("rm", "-rf", "--one-file-system", "--", incomplete)
             do {
                 try await run("cp", "-a", "--reflink=auto", "--no-target-directory", "--", source + "/.", incomplete)
+                for name in Self.placeholders where Files.exists("\(directory)/\(name)") {
+                    try await run("rm", "-f", "--", "\(incomplete)/\(name)")
+                }
                 try await run("sync", "--file-system", "--", directory)
             } catch {
                 try? await run("rm", "-rf", "--one-file-system", "--", incomplete)

@@ -49,6 +49,8 @@ public struct ContainerMount: Codable, Sendable, Equatable {
     public var volume: VolumeUse?
     /// A volume or folder whose files are copied here before the first start, if the source is empty.
     public var copiedFrom: String?
+    /// True if the container is refused when other files in the source prevent that copy.
+    public var requiresCopy: Bool?
     /// For `image`.
     public var image: ImageUse?
 

@@ -154,6 +154,8 @@ package struct ServiceRules: Sendable {
         try view.check(.write, .service, with: spec.labels)
         var result = service
         if hasSettled(service) || service.previousSpec == nil { result.previousSpec = service.spec }
+        // The rollback of an update that has started a stopped service must not stop it again.
+        if !spec.isStopped { result.previousSpec?.isStopped = false }
         if spec.group != service.spec.group || !spec.effectiveTaskSpec.means(service.spec.effectiveTaskSpec)
             || (spec.endpointSpec ?? EndpointSpec()).completed
                 != (service.spec.endpointSpec ?? EndpointSpec()).completed

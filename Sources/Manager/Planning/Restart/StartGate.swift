@@ -32,6 +32,7 @@ enum StartGate {
             // There may be no room for both, and only a task that may not start yet can be held behind the old one.
             if task.status.state < .assigned, let key, occupied.contains(key) { continue }
             if waitsForData(task, in: service, &draft) || task.status.state < .ready && awaitsVolumeReport { continue }
+            if CopyGate.holds(task, &draft) { continue }
             if let key, orphaned.contains(key), let instant = endOfOrphan(before: task, draft) {
                 draft.wake(service.id, at: instant)
                 continue

@@ -124,7 +124,7 @@ struct SchedulingPass {
         var volumes = VolumePlacement(snapshot, context, folders: draft.folders, at: draft.now)
         for task in waiting {
             let failed = failures[task.id] ?? SlotFailures()
-            let version = Version(task, context, failures: failed)
+            let version = volumes.operation(stopping: task) == nil ? Version(task, context, failures: failed) : nil
             if let index = version.flatMap({ known[$0] }) {
                 groups[index].tasks.append(task)
                 continue

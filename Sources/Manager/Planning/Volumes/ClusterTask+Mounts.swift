@@ -53,14 +53,15 @@ extension ClusterTask {
     /// Notes which folders its node creates, and which data it copies. Called when the task gets that node.
     mutating func prepareData(on nodeID: String, _ snapshot: Snapshot) {
         guard spec.hasLocalVolume || mayHaveFolder else { return }
-        let copies = DataChange.all(of: self, snapshot).filter { $0.outcome == .copy && $0.record.nodeID == nodeID }
+        let copies = DataChange.copies(for: self, snapshot).filter { $0.change.record.nodeID == nodeID }
+        let required = copies.filter(\.change.requiresCopy).map(\.target)
         let mayCreate = labels?[StackLabel.name] != nil && labels?[PlacementLabels.lostNode] != "replace"
         let created = dataMounts(nodeID: nodeID, snapshot.read(Node.self, nodeID, \.description)).filter { place in
             guard place.mount.writableFolder != nil, place.mount.bindOptions?.createMountpoint == nil else {
                 return false
             }
             let record = snapshot.volume(place.name, on: nodeID)
-            if record?.state == .requested || copies.contains(where: { $0.use.target == place.mount.target }) {
+            if record?.state == .requested || copies.contains(where: { $0.target == place.mount.target }) {
                 return true
             }
             // A folder that has had data must not come back empty. A directory must not take the place of a file or a share.
@@ -70,7 +71,8 @@ extension ClusterTask {
         }
         changeData { data in
             data.createdMounts = created.isEmpty ? nil : created.map(\.mount.target)
-            data.copies = copies.isEmpty ? nil : Dictionary(copies.map { ($0.use.target, $0.use.source) }) { $1 }
+            data.copies = copies.isEmpty ? nil : Dictionary(copies.map { ($0.target, $0.change.use.source) }) { $1 }
+            data.requiredCopies = required.isEmpty ? nil : required
         }
     }
 }

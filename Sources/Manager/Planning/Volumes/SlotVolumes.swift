@@ -56,9 +56,13 @@ package struct SlotVolumes {
     }
 
     /// The former places whose data the task takes along (`DataChange`).
-    var copied: [ClusterVolume] {
-        tasks.flatMap { DataChange.all(of: $0, snapshot) }.filter { $0.outcome == .copy }.map(\.record)
-    }
+    var copied: [ClusterVolume] { copies.map(\.record) }
+
+    /// The new places to which other slots have copied the data of this one.
+    var finishedCopies: [ClusterVolume] { tasks.flatMap { DataChange.all(of: $0, snapshot) }.compactMap(\.copy) }
+
+    /// The changes of mounts for which the task copies data.
+    var copies: [DataChange] { tasks.flatMap { DataChange.copies(for: $0, snapshot) }.map(\.change) }
 
     /// Whether an anonymous volume is neither mounted nor copied, because the task has a mount with a source at its path.
     func isReplaced(_ record: ClusterVolume) -> Bool {

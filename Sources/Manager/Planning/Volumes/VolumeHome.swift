@@ -17,14 +17,17 @@ package enum VolumeHome: Equatable {
         if volumes.isBinding {
             // A slot that has run keeps its node, also if its stack is spread over several.
             let group = bound.isEmpty ? volumes.service.spec.volumeGroup : []
-            for name in Set(volumes.fixedNames + group).subtracting(bound.map(\.volume.name)).sorted() {
+            // A copy is made on the node of the original, whatever other nodes have at its new path.
+            let changes = volumes.copies
+            let settled = bound.map(\.volume.name) + changes.map(\.next)
+            for name in Set(volumes.fixedNames + group).subtracting(settled).sorted() {
                 let copies = Self.copies(of: name, for: volumes, snapshot)
                 if !copies.isEmpty { needs.append(copies) }
             }
             // Managers that were restored from an older backup know the volumes from reports, but not the binding.
             let owned = bound.isEmpty ? volumes.anonymous.filter { $0.isReleased != true } : []
             if !owned.isEmpty { needs.append(owned) }
-            needs += volumes.copied.map { [$0] }
+            needs += (changes.map(\.record) + volumes.finishedCopies).map { [$0] }
         }
         if needs.isEmpty, volumes.isBinding, let record = DatabaseSuccession.renamedData(for: volumes, snapshot) {
             needs = [[record]]

@@ -13,6 +13,8 @@ struct VolumePlacement {
     private let context: PlacementContext
     /// Those during which no task may start with their volumes.
     private let operations: [VolumeOperation]
+    /// The operation that stops the tasks of a slot, by the name of that slot.
+    private var operationsBySlot: [String: VolumeOperation] = [:]
     private let awaited: [ClusterVolume]
     /// The slot that is placed first, by stack and new shared volume. The others follow it in the next round.
     private var creators: [String: String] = [:]
@@ -35,6 +37,15 @@ struct VolumePlacement {
         self.context = context
         operations = snapshot.operations.filter(\.holdsTasks)
         awaited = snapshot.awaitedVolumes
+        for operation in operations.reversed() {
+            for slot in VolumeGroup(of: operation, snapshot).slots { operationsBySlot[slot] = operation }
+        }
+    }
+
+    /// The operation that would stop the task if it got a node. A task that it stops must be held too, even if it no longer mounts the
+    /// operation's volumes. Otherwise the slot would get one task after the other, and the operation would never see them all stopped.
+    func operation(stopping task: ClusterTask) -> VolumeOperation? {
+        operationsBySlot.isEmpty || task.slot == nil ? nil : operationsBySlot[task.slotName]
     }
 
     /// - Parameters:
@@ -43,6 +54,9 @@ struct VolumePlacement {
     mutating func direct(_ group: inout SchedulingPass.Group, load: (String) -> NodeLoad?) {
         if case let records = awaitedVolumes(of: group.tasks[0]), !records.isEmpty {
             return group.hold(VolumeWait.text(for: group.tasks[0].slotName, at: records, snapshot))
+        }
+        if let operation = operation(stopping: group.tasks[0]) {
+            return group.hold(VolumeWait.text(for: operation, snapshot))
         }
         let survey = survey(for: group.tasks[0])
         if let (path, hostname) = survey?.awaited {
@@ -69,6 +83,10 @@ struct VolumePlacement {
                 if volumes.isBinding { group.hold(VolumeWait.text(for: volumes.slot, at: records, snapshot)) }
                 group.note = volumes.isBinding ? nil : .leftData(on: "\(records[0].hostname), which has left")
                 return
+            }
+            if asksForFolders, let wait = CopyGate.wait(of: group.tasks[0], in: volumes.service, snapshot, at: now) {
+                group.retry = wait.retry
+                return group.hold(wait.note)
             }
             direct(&group, to: node, load: load, volumes, records)
         }

@@ -143,13 +143,13 @@ package struct StackRollout {
     /// Creates and updates everything, services in the order in which they need each other.
     private mutating func apply(_ changes: StackChanges, from state: StackState) async throws {
         let objects = try await createObjects(of: changes, in: state)
-        // The services that have given up ports, as the managers show them since.
+        // The services that have given up ports or got new mounts before their turn, as the managers show them since.
         var handedOver: [String: Service] = [:]
         // The services that hold ports which they no longer ask for, also after an earlier release.
         var freeing = state.services(of: stack.name).filter(\.holdsFormerPorts)
         // The services that take routes from one that is updated already. Nobody serves these routes now.
         var urgent: Set<String> = []
-        for var change in changes.services {
+        for (index, var change) in changes.services.enumerated() {
             try await waitForDependencies(of: change.service)
             if let holder = change.existing, !urgent.contains(change.service.name) {
                 try await waitForTakers(from: holder, among: written.contains)
@@ -157,7 +157,11 @@ package struct StackRollout {
             for handover in change.portHandovers {
                 guard let holder = handover.existing else { continue }
                 handedOver[holder.id] = try await unlessOvertaken {
-                    try await update(handedOver[holder.id] ?? holder, to: handover.spec)
+                    let current = handedOver[holder.id] ?? holder
+                    var spec = handover.spec
+                    spec.taskTemplate.containerSpec?.mounts = current.spec.taskTemplate.containerSpec?.mounts
+                    spec.isStopped = current.spec.isStopped
+                    try await update(current, to: spec)
                     return try await engine.fetch(Service.self, ["services", holder.id])
                 }
                 freeing += [handedOver[holder.id]].compactMap(\.self)
@@ -165,6 +169,7 @@ package struct StackRollout {
             }
             try await removeLeftOver(where: change.needsPlace)
             try await waitForPorts(of: change, from: freeing)
+            try await changeMounts(of: changes.services[(index + 1)...], before: change, &handedOver)
             change.existing = change.existing.map { handedOver[$0.id] ?? $0 }
             do { try await writeWithFiles(change, objects) } catch let error as EngineError where error.isAboutSettings
             {
@@ -183,6 +188,28 @@ package struct StackRollout {
             former.endpoint.ports = (former.endpoint.ports ?? []) + (former.spec.endpointSpec?.ports ?? [])
             former.spec = change.spec
             if former.holdsFormerPorts { freeing.append(former) }
+        }
+    }
+
+    /// Gives later services their new mounts now if they share the place that `first` changes.
+    private func changeMounts(
+        of later: ArraySlice<StackChanges.ServiceChange>, before first: StackChanges.ServiceChange,
+        _ updated: inout [String: Service]
+    ) async throws {
+        for change in later {
+            guard let service = change.existing.map({ updated[$0.id] ?? $0 }),
+                let early = MountChange(of: change, from: service.spec, before: first)
+            else { continue }
+            do {
+                updated[service.id] = try await unlessOvertaken {
+                    try await update(service, to: early.spec, keepsImage: true)
+                    return try await engine.fetch(Service.self, ["services", service.id])
+                }
+                report(.init(early.text))
+            } catch let error as EngineError where error.isAboutSettings {
+                // `StackCheck` has accepted it in its turn, so an earlier service has yet to leave the new place.
+                continue
+            }
         }
     }
 
@@ -263,7 +290,8 @@ package struct StackRollout {
         report(.init("service \(name) \(isRerun ? change.rerunText : "updated")"))
     }
 
-    private func update(_ existing: Service, to spec: ServiceSpec) async throws {
+    /// - Parameter keepsImage: whether the service stays with its current image, whatever the release has built or looked up.
+    private func update(_ existing: Service, to spec: ServiceSpec, keepsImage: Bool = false) async throws {
         try await Retry.outOfSequence {
             // An update that is under way writes its status, and so changes the version.
             let current = try await engine.fetch(Service.self, ["services", existing.id])
@@ -271,7 +299,9 @@ package struct StackRollout {
                 throw Overtaken(
                     cause: Failure("\(spec.name ?? "") was changed in the meantime", hint: "Run the command again."))
             }
-            warn(of: try await engine.update(current, to: spec, query: query(for: spec), headers: headers(for: spec)))
+            let query = keepsImage ? [] : self.query(for: spec)
+            let headers = keepsImage ? release.login(for: spec) : self.headers(for: spec)
+            warn(of: try await engine.update(current, to: spec, query: query, headers: headers))
         }
     }
 

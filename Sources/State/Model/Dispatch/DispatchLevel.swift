@@ -42,6 +42,8 @@ public enum DispatchLevel {
     public static let records = 2
     /// An agent gives a container the name in `TaskData.hostname`.
     public static let hostnames = 3
+    /// An agent understands `TaskData.requiredCopies`.
+    public static let requiredCopies = 3
     /// An agent answers `probe`.
     public static let nodeProbes = 3
     /// A manager takes `nodesLosingLargePackets`.

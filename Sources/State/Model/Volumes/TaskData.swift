@@ -4,6 +4,8 @@ public struct TaskData: Codable, Sendable, Equatable {
     public var createdMounts: [String]?
     /// The volume or folder whose files the node copies into an empty mount before the start, by the mount's target.
     public var copies: [String: String]?
+    /// The targets among `copies` for which the node rejects the task if the mount has other files.
+    public var requiredCopies: [String]?
     /// True if the task's anonymous volumes pass to the next one, although its service belongs to no stack.
     public var keepsAnonymousVolumes: Bool?
     /// Users' decisions about the data on its node. The node reads them before a database starts in another directory.
@@ -20,6 +22,7 @@ public struct TaskData: Codable, Sendable, Equatable {
     enum CodingKeys: String, CodingKey {
         case createdMounts = "CreatedMounts"
         case copies = "Copies"
+        case requiredCopies = "RequiredCopies"
         case keepsAnonymousVolumes = "KeepsAnonymousVolumes"
         case choices = "Choices"
         case acceptsAnyData = "AcceptsAnyData"

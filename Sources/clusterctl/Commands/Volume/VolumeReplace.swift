@@ -12,10 +12,13 @@ enum VolumeReplace: Command {
             .init("NEW", "The volume or folder that the next deployment names"),
         ],
         options: [
-            .flag("copy", "Copy the files to NEW before the first task starts with it, if it is empty"),
+            .flag("copy", "Copy the files to NEW before the first task starts with it. NEW must be empty"),
             .flag("empty", "Copy nothing. Tasks start with what NEW has"),
         ],
-        notes: ["Nothing changes until you deploy the service. OLD keeps its files."],
+        notes: [
+            "Nothing changes until you deploy the service. OLD keeps its files.",
+            "All services that write to OLD stop during the copy.",
+        ],
         examples: [.init("clusterctl volume replace --copy shop_db shop_database", "Rename a volume")])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {

@@ -62,7 +62,27 @@ struct DataChangeTests {
         try choose(VolumeReplacement(of: sources.old, by: sources.new, copies: copies), &test)
         let task = try change(&test, to: sources.new)
         #expect(task.data?.copies == (copies ? ["/data": sources.old] : nil))
+        #expect(task.data?.requiredCopies == (copies ? ["/data"] : nil))
         #expect(task.nodeID == "node2" || !copies)
+    }
+
+    @Test func chosenCopyThatIsImpossibleIsRefusedWithTheReason() throws {
+        var test = try running(with: "/srv/db")
+        try choose(VolumeReplacement(of: "/srv/db", by: "/srv/db/new", copies: true), &test)
+        let refusal = #expect(throws: Refusal.self) { try check(test, ["/srv/db/new:/data"]).check() }
+        #expect(refusal?.description.contains("because one of the folders contains the other") == true)
+    }
+
+    @Test func globalServiceIsToldThatNothingIsCopied() throws {
+        let test = try running(with: "/srv/db")
+        var former = try #require(test.world.snapshot.get(Service.self, "db"))
+        former.spec.name = "agent"
+        former.spec.mode = .global
+        former.spec.taskTemplate.containerSpec?.mounts = FolderWorld.mounts(["/srv/agent:/state"])
+        var service = former
+        service.spec.taskTemplate.containerSpec?.mounts = FolderWorld.mounts(["state:/state"])
+        let warnings = DataGuard(service: service, former: former, snapshot: test.world.snapshot).uncopiedMounts
+        #expect(warnings.map { $0.hasPrefix("agent no longer mounts /srv/agent at /state") } == [true])
     }
 
     @Test func changeIsRefusedAfterTheStackWasRemoved() throws {

@@ -33,7 +33,7 @@ package struct DataGuard {
 
     /// The accepted changes after which the service may not find its data. Docker loses the same data, and says nothing.
     package var warnings: [String] {
-        changes.compactMap(\.warning) + movedMounts + lostBindings + mounts.compactMap(foreignVolume)
+        changes.compactMap(\.warning) + movedMounts + uncopiedMounts + lostBindings + mounts.compactMap(foreignVolume)
             + mounts.filter { !formerMounts.contains($0) }.compactMap(weakness)
     }
 
