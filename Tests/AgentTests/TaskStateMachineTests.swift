@@ -244,6 +244,28 @@ struct TaskStateMachineTests {
         #expect(actions.contains(.prepare) && next.status.state == .preparing)
     }
 
+    @Test func interruptedLoadOfADumpIsNeverRepeatedByTheNode() throws {
+        var task = machine().task
+        task.changeData { $0.load = "load" }
+        var machine = TaskStateMachine(task, containerID: "c1")
+        _ = machine.handle(.assign(task))
+        _ = machine.handle(.prepared)
+        #expect(machine.handle(.started(pid: 7)) == [.report, .prime] && machine.status.state == .starting)
+        let container = ContainerRecord(
+            specification: ContainerSpecification(
+                id: "c1", name: "c1", image: "web:1",
+                network: ContainerNetwork(namespacePath: nil, hosts: "", resolverConfiguration: "")),
+            image: try #require(ContentDigest("sha256:" + String(repeating: "0", count: 64))),
+            arguments: [], stopSignal: 15, createdAt: .zero,
+            life: ContainerLife(phase: .running(.init(startedAt: .zero))))
+        var next = TaskStateMachine(restoring: task, status: machine.status, container: container, containerID: "c1")
+        #expect(next.resume(container: container) == [.stop])
+        _ = next.handle(.exited(exit(0)))
+        _ = next.handle(.done)
+        #expect(next.status.error == "task: clusterd was restarted during martlet.backup.load")
+        #expect(next.status.state == .failed && next.restartDelay == nil)
+    }
+
     @Test func taskFailsWithACommandAfterItsStart() {
         var machine = primed()
         #expect(machine.handle(.primed("post_start: 'x' exited with code 3")) == [.stop])

@@ -12,6 +12,7 @@ extension Story {
         Story("at-rest", seconds: 45, needs: "docker", "openssl", "python3"),
         Story("backup-damage", seconds: 45, needs: "restic"),
         Story("backup-drills", seconds: 30, needs: "restic", "python3"),
+        Story("backup-dumps", seconds: 30, needs: "restic"),
         Story("backup-gateway", seconds: 35, needs: "restic", "rclone", "sshd"),
         Story("backup-images", seconds: 30, needs: "docker-registry", "restic"),
         Story("backups", seconds: 50, needs: "restic", "btrfs", "haproxy"),

@@ -25,6 +25,8 @@ struct OwnRestarts: Sendable, Equatable {
             task.jobIteration == nil, task.spec.attachment == nil, task.spec.clusterMounts.isEmpty,
             GroupLabels(task.labels)?.role != .before, task.spec.wantsRestart(after: status.state)
         else { return nil }
+        // It may have loaded a part of its dump, or have new data on top of it.
+        guard task.data?.load == nil else { return nil }
         let lostNode = task.labels?[Self.lostNodeLabel]
         // The managers may have heard of the end, and have started the successor elsewhere.
         let mayRunTwice = hasRun && lostNode != "wait"

@@ -82,6 +82,11 @@ struct TaskStateMachine: Sendable, Equatable {
             note(container.exposedPorts)
             // Those that were under way run again.
             isPriming = hasHooks && status.state < .running && !status.awaitsHealth
+            if isPriming, task.data?.load != nil {
+                // The first run may still be loading, and a second one would add the same rows again.
+                primingFailure = "clusterd was restarted during \(BackupLabel.load)"
+                return step(at: now)
+            }
             let isKnown = isChecked && status.state >= .running
             let begun = isKnown ? [] : nowStarted(container.process?.pid, at: now)
             (health, failedCheck) = (container.health?.status ?? .starting, container.health?.lastFailure)
@@ -119,7 +124,9 @@ struct TaskStateMachine: Sendable, Equatable {
             note(exposedPorts)
             if let exit = pendingExit {
                 pendingExit = nil
-                actions += become(.running, "started", pid: pid, at: now) + ended(exit, at: now)
+                // The managers take `running` as the sign that the dump is loaded.
+                if task.data?.load == nil { actions += become(.running, "started", pid: pid, at: now) }
+                actions += ended(exit, at: now)
             } else {
                 isRunning = true
                 self.isChecked = isChecked || awaitsPorts
@@ -226,11 +233,14 @@ struct TaskStateMachine: Sendable, Equatable {
     }
 
     /// Whether commands follow the start of the container.
-    private var hasHooks: Bool { task.spec.containerSpec?.postStart?.isEmpty == false }
+    private var hasHooks: Bool { task.spec.containerSpec?.postStart?.isEmpty == false || task.data?.load != nil }
 
     /// The first process runs; the managers hear it once nothing more is awaited.
     private mutating func nowStarted(_ pid: Int32?, at now: Timestamp) -> [Action] {
-        if isPriming { return become(.starting, "running the commands of post_start", pid: pid, at: now) + [.prime] }
+        if isPriming {
+            let message = task.data?.load == nil ? "running the commands of post_start" : "loading its dump"
+            return become(.starting, message, pid: pid, at: now) + [.prime]
+        }
         return isChecked ? awaitHealth(pid: pid, at: now) : become(.running, restarts.message, pid: pid, at: now)
     }
 
@@ -361,7 +371,8 @@ struct TaskStateMachine: Sendable, Equatable {
                 at: now)
         }
         if isPriming, exit.code == 0 || primingFailure != nil {
-            let error = primingFailure ?? "ended before the commands of post_start were done"
+            let work = task.data?.load == nil ? "the commands of post_start were done" : "its dump was loaded"
+            let error = primingFailure ?? "ended before \(work)"
             return become(.failed, "started", error: "task: \(error)", exit: exit, at: now)
         }
         let isLost = exit.isLost ?? exit.error.map(ReleasedSentences.isLostContainer) ?? false

@@ -6,18 +6,34 @@ import Platform
 extension Worker {
     /// Bytes of what a command says when it fails, for the task's status.
     private static let outputLimit = 300
+    /// A database may not accept connections yet, so a load that fails within this time after the start is repeated.
+    private static let loadPatience: Duration = .seconds(60)
+    private static let loadPause: Duration = .seconds(2)
 
-    /// Runs the commands of `PostStart`, one after the other, up to the first that fails.
+    /// Loads the task's dump, if it has one. Then runs the commands of `PostStart`, one after the other, up to the first that fails.
     func prime(_ task: ClusterTask) {
         // Its answer comes as an event. It ends with the container, if not before.
         Task {
             var failure: String?
             do {
+                if let command = task.data?.load { try await load(with: command, in: task) }
                 for hook in task.spec.containerSpec?.postStart ?? [] {
                     try await run(hook, "post_start", in: task, atMost: nil)
                 }
             } catch { failure = String(describing: error) }
             handle(.primed(failure), of: task.id)
+        }
+    }
+
+    private func load(with command: String, in task: ClusterTask) async throws {
+        let end = loop.time.monotonic + Self.loadPatience
+        while true {
+            do {
+                let hook = ContainerHook(["/bin/sh", "-c", command])
+                return try await run(hook, BackupLabel.load, in: task, atMost: DumpLoad.timeLimit)
+            } catch let error as EngineError where error.code == .runtime && loop.time.monotonic < end {
+                try await loop.time.pause(for: Self.loadPause)
+            }
         }
     }
 

@@ -343,6 +343,7 @@ public actor NodeVolumeWork {
             var step = VolumeOperation.Step(operation.phase, error: error.map { "\($0)" })
             step.damagedVolume = (error as? RecoveryStep.Damage)?.volume
             step.warnings = memories[operation.id]?.warnings.withLock { $0 }
+            step.keptFolders = memories[operation.id]?.keptFolders.withLock { $0 }
             steps[operation.id] = step
         }
         parts.volumes.store.wakeListener()

@@ -42,7 +42,11 @@ public struct ClusterRecovery: Sendable {
             }
             try endReleasesWithData(in: &transaction)
             if recovery != nil { try endLogins(in: &transaction) }
-            if let recovery { try recovery.forgetNodes(in: &transaction) } else { transaction.forgetVolumeOperations() }
+            if let recovery {
+                try recovery.forgetNodes(in: &transaction)
+            } else {
+                try transaction.forgetVolumeOperations()
+            }
             do {
                 try await store.commit(transaction, through: proposer)
                 return
@@ -118,6 +122,7 @@ public struct ClusterRecovery: Sendable {
                 "the backup \(backupID) is of \(backup.stack.map { "the stack \($0)" } ?? "one volume") only. Other data comes "
                     + "from earlier backups, the oldest from \(Timestamp(seconds: oldest.seconds))")
         }
+        warnings += RecoveryLoads(saved: saved, startsAsIs: request.startsAsIs == true, snapshot).warnings
         warnings += Self.warningsAboutPaths(in: snapshot, saved: selection.volumes)
         configuration.recoveryWarnings =
             warnings.isEmpty ? nil : Array(warnings.prefix(BackupConfiguration.recoveryWarningLimit))
@@ -179,6 +184,9 @@ public struct ClusterRecovery: Sendable {
         configuration.settings.target?.bandwidth = bandwidth
         configuration.restoresToSameHosts = request.restoresToSameHosts == true
         configuration.keepsSurvivors = request.backupID == nil
+        let saved = Set(snapshot.get(ClusterBackup.self, backupID)?.volumeBackups ?? [])
+        let dumps = RecoveryLoads(saved: saved, startsAsIs: request.startsAsIs == true, snapshot)
+        configuration.recoveredPlaces = dumps.places
         for node in snapshot.all(Node.self) {
             if let labels = node.spec.labels, !labels.isEmpty {
                 configuration.formerNodeLabels[node.description.hostname] = labels
@@ -195,14 +203,14 @@ public struct ClusterRecovery: Sendable {
             }
             try transaction.put(volume)
         }
-        transaction.forgetVolumeOperations()
-        let saved = Set(snapshot.get(ClusterBackup.self, backupID)?.volumeBackups ?? [])
+        try transaction.forgetVolumeOperations()
         let used = Set(selection.volumes.map(\.id))
         for var record in snapshot.all(ClusterVolume.self) {
             record.awaitedBackup = snapshot.backup(of: record, among: saved)?.id
             (record.state, record.volume.containers) = (.missing, nil)
+            record.loads = dumps.loads[record.id]
             // A task whose volume should have a backup and has none waits for a decision. It must not start empty.
-            if used.contains(record.id),
+            if used.contains(record.id), !dumps.replaced.contains(record.id),
                 record.awaitedBackup != nil || !record.slots.isEmpty && selection.includes(record)
             {
                 try transaction.put(record)

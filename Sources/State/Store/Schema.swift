@@ -203,12 +203,15 @@ public enum VolumeIndex {
     public static let owner = "owner"
     /// The name of the service, in lower case, for an anonymous volume that binds its slot.
     public static let boundService = "bound-service"
-    /// Volumes that wait to be restored. Its only key is its name.
+    /// Volumes that wait to be restored, under the name of this index as their key.
     public static let awaited = "awaited"
+    /// A second key in `awaited`, of the volumes that store a `DumpLoad`.
+    public static let loading = "loading"
 
     static let keys: [String: @Sendable (ClusterVolume) -> [String]] = [
         name: { [$0.volume.name] }, node: { [$0.nodeID] }, slot: { $0.slots },
-        owner: { [$0.volume.owner].compactMap(\.self) }, awaited: { $0.awaitedBackup == nil ? [] : [awaited] },
+        owner: { [$0.volume.owner].compactMap(\.self) },
+        awaited: { ($0.awaitedBackup == nil ? [] : [awaited]) + ($0.loads == nil ? [] : [loading]) },
         boundService: { record in
             guard let slot = record.volume.owner, record.slots.contains(slot), let dot = slot.lastIndex(byte: ".")
             else { return [] }

@@ -22,7 +22,7 @@ struct BackupPause: Sendable {
         let late = EngineError(
             .runtime,
             "the changed files took more than \(Int(Self.limit.seconds)) s, for which the tasks were paused. "
-                + "Use the driver martlet, or the label martlet.backup.command")
+                + "Use the driver martlet, or the labels martlet.backup.command and martlet.backup.load")
         await turn.enter()
         defer { turn.leave() }
         let result: Result<Value, any Error>

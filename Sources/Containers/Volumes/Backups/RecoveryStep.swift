@@ -29,15 +29,20 @@ struct RecoveryStep: Sendable {
         FolderStep(volume: folder, operation: operation, folders: parts.folders)
     }
 
-    /// Restores the files beside the volumes, while their tasks run.
+    /// Restores the files beside the volumes, while their tasks run. Without any snapshot, it prepares empty directories.
     func fetch(_ snapshots: [String: String], with restic: Restic, meter: @escaping Restic.Meter) async throws {
         var before: Int64 = 0
         for volume in operation.volumes {
-            guard let snapshotID = snapshots[volume.name] else { continue }
+            let snapshotID = snapshots[volume.name]
+            guard snapshotID != nil || snapshots.isEmpty else { continue }
             if volume.isFolder, try await step(for: volume).keepsSurvivor() { continue }
             let folder = try await emptyFolder(for: volume)
             do {
-                try await restic.restore(snapshotID, into: folder) { [before] in meter(before + $0) }
+                if let snapshotID {
+                    try await restic.restore(snapshotID, into: folder) { [before] in meter(before + $0) }
+                } else {
+                    try Self.copyOwnerAndMode(of: try parts.source(named: volume.name).1, to: folder)
+                }
             } catch let error where error.isDamagedBackup {
                 throw Damage(volume: volume.name, description: "\(error)")
             }
@@ -79,10 +84,21 @@ struct RecoveryStep: Sendable {
         var warnings: [String?] = []
         // Sorted by name, so that a folder comes before those inside it.
         for wanted in operation.volumes where wanted.isFolder {
-            warnings.append(try await step(for: wanted).installBackup(isFetched: snapshots[wanted.name] != nil))
+            let isFetched = snapshots[wanted.name] != nil || snapshots.isEmpty
+            warnings.append(try await step(for: wanted).installBackup(isFetched: isFetched))
         }
         try await installVolumes()
         return warnings.compactMap(\.self)
+    }
+
+    /// The folders that have survived and stay as they are, with those inside them that have no newer backup.
+    func keptFolders(_ snapshots: [String: String]) async throws -> [String] {
+        var kept: [String] = []
+        for folder in operation.volumes where folder.isFolder {
+            let isInside = snapshots[folder.name] == nil && kept.contains { Files.isWithin(folder.name, $0) }
+            if try await step(for: folder).isKept || isInside { kept.append(folder.name) }
+        }
+        return kept
     }
 
     private func installVolumes() async throws {
@@ -148,6 +164,14 @@ struct RecoveryStep: Sendable {
     /// Deletes the restored files that are left in the pool.
     func cleanUp() async throws {
         for volume in operation.volumes where volume.lineage != nil { try await parts.pool.delete(staging(volume)) }
+    }
+
+    /// A server that does not run as root must be able to write to its emptied directory.
+    private static func copyOwnerAndMode(of source: String, to target: String) throws(SystemError) {
+        var status = stat()
+        try checked(stat(source, &status), "stat", source)
+        try checked(chown(target, status.st_uid, status.st_gid), "chown", target)
+        try checked(chmod(target, status.st_mode & 0o7777), "chmod", target)
     }
 
     private static func inode(of path: String) throws(SystemError) -> [UInt8] {

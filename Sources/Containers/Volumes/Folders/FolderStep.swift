@@ -24,6 +24,9 @@ struct FolderStep: Sendable {
     /// Exists once a recovery has chosen to keep the present content.
     private var keptMark: String { get async throws { try await folder.workFolder(operation.id) + "/kept" } }
 
+    /// Whether a recovery has chosen to keep the current content.
+    var isKept: Bool { get async throws { Files.exists(try await keptMark) } }
+
     /// Whether the data is complete on this node, and may have been installed in part.
     var hasArrived: Bool { folders.store[path]?.arrivedBy == operation.id }
 
@@ -65,7 +68,7 @@ struct FolderStep: Sendable {
     /// - Parameter isFetched: false for a folder whose files come with one that contains it.
     /// - Returns: a message about the content that was there before; nil if there was none.
     func installBackup(isFetched: Bool) async throws -> String? {
-        let isKept = Files.exists(try await keptMark)
+        let isKept = try await isKept
         if isKept || !isFetched {
             await folders.store.change { $0[path] = $0[path] ?? FolderStore.Entry(kind) }
             folders.containers.volumes.wakeListener()

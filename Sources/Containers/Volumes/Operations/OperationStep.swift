@@ -10,6 +10,8 @@ struct OperationStep: Sendable {
         let syncedAt = Mutex<[String: Timestamp]>([:])
         /// See `VolumeOperation.Step.warnings`.
         let warnings = Mutex<[String]?>(nil)
+        /// See `VolumeOperation.Step.keptFolders`.
+        let keptFolders = Mutex<[String]?>(nil)
     }
 
     private enum Limits {
@@ -48,6 +50,8 @@ struct OperationStep: Sendable {
         case (.finishing, .recovery(let snapshots)):
             let warnings = try await recovery.install(snapshots)
             memory.warnings.withLock { $0 = warnings.isEmpty ? nil : warnings }
+            let kept = try await recovery.keptFolders(snapshots)
+            memory.keptFolders.withLock { $0 = kept.isEmpty ? nil : kept }
         case (.finishing, .conversion(let options)): try await conversion.run(options)
         case (.copying, _): try await copyWhileTasksRun()
         case (.finishing, .restore(let snapshotID)): try await restore(snapshotID)

@@ -33,10 +33,11 @@ enum DrillRestore {
             guard let operation = snapshot.get(VolumeOperation.self, id) else {
                 // An operation is forgotten some minutes after its end.
                 if site.backups.keys.allSatisfy({ snapshot.volume($0, on: nodeID)?.state == .present }) { return true }
-                try transaction.put(
-                    VolumeOperation(
-                        id: id, .recovery(backups: site.backups), try volumes(of: site, drill, snapshot), from: "",
-                        to: nodeID, at: transaction.now))
+                var operation = VolumeOperation(
+                    id: id, .recovery(backups: site.backups), try volumes(of: site, drill, snapshot), from: "",
+                    to: nodeID, at: transaction.now)
+                operation.loads = site.loads
+                try transaction.put(operation)
                 return false
             }
             guard operation.phase == .failed else { return operation.phase == .done }
@@ -96,7 +97,7 @@ enum DrillRestore {
             var load = DisplacementPass.loadOfStaying(on: node, context, snapshot)
             for task in drill.sites.filter({ $0.nodeIDs.last == node.id }).flatMap(tasks) { load.add(task) }
             var objection = site.backups.isEmpty || node.has(.restic) ? nil : "it lacks the package restic"
-            if !node.reaches(dispatchLevel: DispatchLevel.folders) {
+            if !node.reaches(dispatchLevel: site.loads == nil ? DispatchLevel.folders : DispatchLevel.dumpLoads) {
                 objection = "it runs an earlier version of clusterd"
             }
             for task in tasks(site) where objection == nil {

@@ -45,16 +45,35 @@ struct DrillTrial {
     func hasStarted(since: Timestamp) throws(Refusal) -> Bool {
         let waiting = services.filter { readiness(of: $0) == nil }
         guard let first = waiting.first else { return true }
+        if try isLoadingDump(among: waiting), now - since < DumpLoad.timeLimit { return false }
         // An application may end again and again while its database recovers.
         let lastReady = services.compactMap(readiness).max() ?? .zero
         let isHopeless = waiting.allSatisfy { service in
             runningTask(of: service) == nil && ended(service).count { $0.updatedAt >= lastReady } >= Limits.ends
         }
-        guard isHopeless || now - since > Limits.start else { return false }
+        // The time for the start counts from the end of the last load, which may take hours.
+        let loaded = drill.sites.flatMap { $0.loads ?? [] }.compactMap { snapshot.service(ofSlot: $0.slot) }
+        let begin = loaded.compactMap { runningTask(of: $0)?.updatedAt }.max() ?? since
+        guard isHopeless || now - begin > Limits.start else { return false }
         let failures = waiting.filter { isHopeless || $0.id == first.id }.map {
             "\(drill.originalName(of: $0)) does not start on the restored data: \(cause(of: $0))"
         }
         throw Refusal(.invalid, failures.joined(separator: "; "))
+    }
+
+    /// - Throws: `Refusal` if a dump cannot be loaded.
+    private func isLoadingDump(among waiting: [Service]) throws(Refusal) -> Bool {
+        var isLoading = false
+        for load in snapshot.volumesWithLoads.flatMap({ $0.loads ?? [] }) {
+            guard let service = snapshot.service(ofSlot: load.slot), waiting.contains(where: { $0.id == service.id })
+            else { continue }
+            guard load.obstacle == nil else {
+                throw Refusal(
+                    .invalid, "\(drill.originalName(of: service)) cannot load its dump: \(cause(of: service))")
+            }
+            isLoading = isLoading || snapshot.taskSet(ofService: service.id).contains { $0.status.state == .starting }
+        }
+        return isLoading
     }
 
     /// The checks to run now; nil when all have succeeded.

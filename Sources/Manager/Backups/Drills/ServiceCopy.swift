@@ -44,6 +44,7 @@ package struct ServiceCopy {
         for label in PolicyDirection.allCases.map(\.label) { labels[label] = labels[label].map(rules) }
         labels[StackLabel.copyOf] = name
         labels[BackupLabel.include] = "false"
+        labels[BackupLabel.load] = original.loadCommand
         labels[PlacementLabels.priority] = "0"
         if drill.keptName == nil {
             labels[BackupLabel.check] = original.backupCheck

@@ -18,6 +18,8 @@ struct StackCopy {
     private let features: [any LeaderFeature]
     private var mounts: [String: CopyMounts.Result] = [:]
     private var restored: [String: VolumeBackup] = [:]
+    /// How the first replica of each service gets its data, by the ID of the service.
+    private var databases: [String: DatabaseRestore] = [:]
     private var networkNames: CopyNames
     private var fileNames: CopyNames
 
@@ -50,12 +52,14 @@ struct StackCopy {
         var places = CopyMounts(for: drill, data, snapshot)
         for service in data.services { mounts[service.id] = places.mounts(of: service) }
         restored = places.restored
+        findDatabases()
         drill.size = restored.values.compactMap(\.volume.size).reduce(0, &+)
         try noteGaps()
         let started = chooseServices()
         var serviceNames = CopyNames(for: drill)
         let names = Dictionary(data.services.compactMap(\.name).map { ($0, serviceNames.name(for: $0)) }) { $1 }
         drill.sites = sites(of: started)
+        for service in started { addLoad(of: service, as: names[service.name ?? ""] ?? "") }
         try checkVolumeNames(of: started)
         for service in started { try write(service, ServiceCopy(drill: drill, names: names)) }
         for service in started { try writeHostname(of: service) }
@@ -119,6 +123,31 @@ struct StackCopy {
         return started
     }
 
+    /// The files that a dump replaces are not restored, so their volumes start empty.
+    private mutating func findDatabases() {
+        let all = DatabaseRestore.all(in: data.services.flatMap { data.backups(of: $0) }, BackupSelection(snapshot))
+        for service in data.services {
+            let own = all.filter { $0.service.id == service.id }
+            guard let database = own.first(where: { $0.slot == snapshot.firstTask(of: service).slotName }) ?? own.first
+            else { continue }
+            databases[service.id] = database
+            let rows = database.replaced.compactMap(\.row?.id)
+            restored = restored.filter { !rows.contains($0.value.id) }
+        }
+    }
+
+    private mutating func addLoad(of service: Service, as name: String) {
+        guard let database = databases[service.id] else { return }
+        drill.notes += [database.problem, database.warning].compactMap(\.self)
+        guard case .dump = database.outcome,
+            let volume = volumeNames(of: service).first(where: { restored[$0] != nil }),
+            let index = drill.sites.firstIndex(where: { $0.backups[volume] != nil })
+        else { return }
+        let load = DumpLoad(slot: "\(name.lowercased()).1", volume: volume)
+        drill.sites[index].loads = (drill.sites[index].loads ?? []) + [load]
+        drill.notes.append("\(database.name) starts from its dump")
+    }
+
     /// Whether it has no lasting task: a job, a service without replicas, or one whose tasks have done their work.
     private func runsToItsEnd(_ service: Service) -> Bool {
         if let main = main(of: service) { return runsToItsEnd(main) }
@@ -132,6 +161,12 @@ struct StackCopy {
     /// Why a service cannot run in isolation; nil if it can.
     private func obstacle(to service: Service) -> String? {
         if service.spec.group != nil, main(of: service) == nil { return "its main service is not in the stack" }
+        // A check shows whether the database works on such files.
+        if let database = databases[service.id], let problem = database.problem,
+            drill.keptName != nil || service.spec.backupCheck == nil
+        {
+            return "\(problem). \(database.remedy)"
+        }
         return ServiceCopy.reach(of: service.spec, mounts: mounts[service.id]?.mounts ?? [], snapshot).map {
             "it needs \($0)"
         }

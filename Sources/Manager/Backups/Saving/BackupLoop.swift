@@ -164,6 +164,7 @@ public actor BackupLoop {
         async let missingImages = saveImages(of: backup, to: cluster, readsAll: isRepair)
         let after = progress.count == 0 ? [] : try await storage.snapshots(in: volumes).filter { $0.has(backup.tag) }
         var rows = progress.rows(among: after)
+        rows = DatabaseRestore.addingWarnings(to: rows, store.snapshot)
         if isRepair { rows = try await readBack(rows, from: volumes) }
         try await write { [rows] transaction in
             for row in rows { try transaction.add(row, to: backup) }

@@ -53,7 +53,11 @@ package struct BackupOverview {
         listing.warnings += [failedChecks(in: configuration), damages(in: configuration), losses].flatMap(
             Self.shortened)
         var waits: [String] = []
-        for plan in RecoveryPlanner(snapshot, at: now).plans {
+        let planner = RecoveryPlanner(snapshot, at: now)
+        let report = RecoveryReport(snapshot: snapshot, now: now)
+        listing.places = report.places(planner)
+        listing.loads = report.loads()
+        for plan in planner.plans {
             if case .wait(let reason) = plan.step {
                 waits.append(
                     "the volume \(VolumeWait.names(plan.records)) of \(plan.records[0].hostname) is not restored yet: \(reason)"
@@ -73,6 +77,7 @@ package struct BackupOverview {
         listing.settings = BackupSettings()
         listing.settings?.isEnabled = configuration.settings.isEnabled
         listing.nextAt = BackupTimetable(snapshot, at: now)?.next
+        listing.loads = RecoveryReport(snapshot: snapshot, now: now).loads(where: view.shows)
         let isShown = { (id: String) in snapshot.get(ClusterVolume.self, id).map(view.shows) == true }
         listing.backups = snapshot.backups.filter { $0.phase != .expired }.compactMap { given -> BackupListing.Entry? in
             let rows = given.volumeBackups.compactMap { snapshot.get(VolumeBackup.self, $0) }.filter {

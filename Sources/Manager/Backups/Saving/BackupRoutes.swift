@@ -161,12 +161,28 @@ struct BackupRoutes: VolumeRecordRoutes {
         return try await restore { rules, body in try RestorePlan(scope, from: chosen, body, rules) }
     }
 
+    /// The state in the backup, if the plan restores data of a removed service. Only that state knows whether the service has a dump.
+    ///
+    /// If it cannot be read, the volumes are restored all the same, with a warning for those that were read while they changed.
+    private func formerState(for plan: RestorePlan, _ body: OperationRequest) async -> Snapshot? {
+        let snapshot = api.snapshot
+        let rows = plan.operations.flatMap(\.backupRows).compactMap { snapshot.get(VolumeBackup.self, $0.value) }
+        guard body.name == nil,
+            let row = rows.first(where: { $0.slots.contains { snapshot.service(ofSlot: $0) == nil } }),
+            let backup = snapshot.get(ClusterBackup.self, row.backupID)
+        else { return nil }
+        return try? await api.feature(BackupFeature.self).archive(in: snapshot).state(of: backup)
+    }
+
     private func restore(_ make: (OperationRules, OperationRequest) throws -> RestorePlan) async throws -> HTTPResponse
     {
         let body = try await request.decode(OperationRequest.self)
+        let trial = try make(OperationRules(view: try api.view(for: request), now: api.now()), body)
+        let former = await formerState(for: trial, body)
         let plan = try await api.update { transaction in
-            let view = try AccessView(transaction.snapshot, for: request)
-            let plan = try make(OperationRules(view: view, now: transaction.now), body)
+            let rules = OperationRules(view: try AccessView(transaction.snapshot, for: request), now: transaction.now)
+            var plan = try make(rules, body)
+            try plan.addLoads(body, scope: scope, former: former, rules)
             for operation in plan.operations where body.isPlan != true { try transaction.put(operation) }
             return plan
         }

@@ -62,6 +62,7 @@ struct BackupSetup {
             )
             written.takeover = next.takeover
             if new.isEnabled == true { written.recoveryWarnings = nil }
+            if new.isEnabled == true { written.recoveredPlaces = nil }
             try transaction.put(written)
         }
         var reached = new.target

@@ -159,6 +159,15 @@ package struct RestorePlan {
         for row in rows where row.backupID != backupID { warnings.append(row.ageWarning(against: backupID)) }
     }
 
+    /// Adds the loading of dumps. See `RestoreLoads`.
+    mutating func addLoads(_ request: OperationRequest, scope: BackupScope, former: Snapshot?, _ rules: OperationRules)
+        throws
+    {
+        let loads = try RestoreLoads(operations, request, scope: scope, former: former, rules)
+        operations = loads.operations
+        warnings = loads.warnings + warnings
+    }
+
     /// The operations as the API shows them, with anonymous volumes under their paths. The last one has the warnings.
     func summaries(_ overview: VolumeOverview) -> [OperationSummary] {
         var summaries = operations.map { operation in

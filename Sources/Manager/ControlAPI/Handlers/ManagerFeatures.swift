@@ -39,6 +39,7 @@ extension ServiceSpec: ManagerFeatureUser {
         ManagerFeature.used(of: [
             (placementNeedsNewManagers, CommandLevel.workloads, "these constraints, labels or resources"),
             (isJob, CommandLevel.jobs, "jobs"),
+            (loadCommand != nil, CommandLevel.dumpLoads, "the label \(BackupLabel.load)"),
             (labels?[ServiceSleep.label] != nil, CommandLevel.sleep, "stacks that sleep"),
             (isStopped || isOneTimeCommand, CommandLevel.releases, "stopped services and one-time commands"),
             (

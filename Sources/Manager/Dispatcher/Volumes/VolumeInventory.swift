@@ -6,8 +6,8 @@ import Store
 /// Brings the records of a node's volumes in line with its report.
 struct VolumeInventory {
     enum Limits {
-        /// Writes in one transaction. Taking a record over needs up to three.
-        static let writes = Command.writesLimit - 3
+        /// Writes in one transaction. Taking a record over needs up to four.
+        static let writes = Command.writesLimit - 4
         /// A size is written again when it has changed by more than one part in so many.
         static let sizeSteps: Int64 = 10
         static let errorCharacters = 600
@@ -68,6 +68,16 @@ struct VolumeInventory {
             record.slots = Set(record.slots + former.slots).sorted()
             record.isReleased = former.isReleased
             record.uses = record.uses ?? former.uses
+            if former.awaitedBackup != nil, transaction.snapshot.backupConfiguration?.keepsSurvivors == false {
+                // A user has chosen the backup, so it replaces the files that have survived.
+                record.awaitedBackup = former.awaitedBackup
+                record.loads = former.loads
+            } else if former.state == .missing, !transaction.snapshot.has(Node.self, former.nodeID) {
+                try transaction.noteKept(former.volume, of: former.hostname, hasBackup: former.awaitedBackup != nil)
+                record.loads = loadsWithoutFiles(of: former, transaction.snapshot)
+            } else {
+                record.loads = former.loads
+            }
             transaction.delete(ClusterVolume.self, former.id)
             // It could not say that it left. Its tasks would keep their slots for ever.
             if var left = transaction.get(Node.self, former.nodeID) {
@@ -76,6 +86,14 @@ struct VolumeInventory {
             }
         }
         try transaction.put(record)
+    }
+
+    /// The loads of a recovery that are still needed: a database whose files have survived beside its dump starts on these.
+    private func loadsWithoutFiles(of former: ClusterVolume, _ snapshot: Snapshot) -> [DumpLoad]? {
+        let survivors = (report.volumes + (report.folders?.folders ?? [])).map(\.shortName)
+        let lost = (snapshot.backupConfiguration?.recoveredPlaces ?? []).filter { !survivors.contains($0.name) }
+        let loads = (former.loads ?? []).filter { load in lost.contains { $0.loadingSlot == load.slot } }
+        return loads.isEmpty ? nil : loads
     }
 
     /// Whether the record is of a node that this host was before it joined again. A cloned machine has the same engine ID, but another

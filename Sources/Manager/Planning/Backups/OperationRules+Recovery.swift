@@ -28,7 +28,10 @@ extension OperationRules {
             record.id == home.id ? backup : snapshot.backups(of: record).last { $0.createdAt <= backup.createdAt }
         }
         let without = group.records.filter { record in !backups.contains { $0.volume.name == record.volume.name } }
-        guard without.isEmpty || request.allowsEmpty == true else {
+        let loadsDump = { (record: ClusterVolume) in
+            record.slotsAndOwner.contains { snapshot.service(usingSlot: $0)?.spec.loadCommand != nil }
+        }
+        guard without.allSatisfy(loadsDump) || request.allowsEmpty == true else {
             throw Refusal(
                 .invalid,
                 "its tasks also use the volume \(VolumeWait.names(without)), which has no backup. With --empty they start without it"
@@ -70,6 +73,11 @@ extension OperationRules {
         }) {
             throw Self.busy(name)
         }
+        return try recovery(of: group, on: target, from: backups)
+    }
+
+    /// Restores the volumes that have these backups, without checking that their tasks can run on the target.
+    func recovery(of group: VolumeGroup, on target: Node, from backups: [VolumeBackup]) throws -> VolumeOperation {
         let volumes = backups.compactMap { backup -> NodeVolume? in
             group.records.first { $0.volume.name == backup.volume.name }?.volume.restored(from: backup)
         }

@@ -59,7 +59,7 @@ package struct RecoveryPlanner {
     }
 
     private func step(for group: VolumeGroup, among nodes: [Node]) -> Step {
-        let (snapshot, first) = (trial.snapshot, group.records[0])
+        let (snapshot, first) = (trial.snapshot, group.records.first { $0.awaitedBackup != nil } ?? group.records[0])
         let open = snapshot.operations.filter { !$0.phase.isOver }
         let own = snapshot.operations.filter {
             $0.sourceID == group.nodeID && $0.concerns(first.volume.name, on: group.nodeID)
@@ -75,6 +75,17 @@ package struct RecoveryPlanner {
             return .wait("\(last.error ?? ""). It is tried again in a minute")
         }
         let backups = group.records.compactMap { $0.awaitedBackup.flatMap { snapshot.get(VolumeBackup.self, $0) } }
+        let rules = OperationRules(view: AccessView(whole: snapshot), now: trial.now)
+        // The volumes have survived on a host that has joined, and a user has chosen the backup.
+        if let node = snapshot.get(Node.self, group.nodeID), !backups.isEmpty {
+            guard snapshot.isUp(node.id) else { return .wait("\(first.hostname) is down") }
+            guard node.status.state == .ready, (try? rules.refuseBusy(group.names, on: node.id)) != nil,
+                open.count(where: { $0.targetID == node.id }) < Limits.operationsOfNode
+            else { return .underWay }
+            do { return .begin(try rules.recovery(of: group, on: node, from: backups)) } catch {
+                return .wait("\(error)")
+            }
+        }
         guard backups.count == group.records.count else {
             return .wait("not all volumes of its tasks have a backup. Run \(command) with --empty")
         }
@@ -85,7 +96,6 @@ package struct RecoveryPlanner {
                 snapshot.volumes(onNode: node.id).count + open.count { $0.targetID == node.id }, node.id
             )
         }
-        let rules = OperationRules(view: AccessView(whole: snapshot), now: trial.now)
         var reason: String?
         for node in nodes.filter({ !staysWithHost || $0.description.hostname == first.hostname }).sorted(by: {
             rank($0) < rank($1)

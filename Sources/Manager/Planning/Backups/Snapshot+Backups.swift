@@ -93,3 +93,17 @@ extension BackupConfiguration {
     /// The most warnings that the recovery of a cluster leaves.
     package static let recoveryWarningLimit = 100
 }
+
+extension Transaction {
+    /// Records that the recovery of the cluster has left a volume as it has survived on its host.
+    package mutating func noteKept(_ volume: NodeVolume, of hostname: String, hasBackup: Bool) throws {
+        guard var configuration = snapshot.backupConfiguration, let places = configuration.recoveredPlaces else {
+            return
+        }
+        let note = hasBackup ? "'clusterctl backup restore \(volume.shortName)' goes back to the backup" : nil
+        let place = RecoveredPlace(volume, of: hostname, .kept, note: note)
+        configuration.recoveredPlaces = (places.filter { !$0.isSame(as: place) } + [place]).suffix(
+            2 * RecoveredPlace.limit)
+        try put(configuration)
+    }
+}

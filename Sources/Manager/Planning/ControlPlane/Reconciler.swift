@@ -47,6 +47,7 @@ package struct Reconciler {
         defer { swap(&stops, &draft.stops) }
         if scope.isWide || scope.hasVolumeChanges { RecoveryPlanner.plan(&draft) }
         OperationPlanner.plan(&draft)
+        DumpPlanner.plan(&draft)
         if scope.isWide || scope.hasVolumeChanges { StandbyPlanner.plan(&draft) }
         ClaimPlanner.prune(&draft)
         // A task that stops for its volume gets its successor in the same round. Otherwise routes would answer 503 in between.

@@ -278,6 +278,7 @@ struct SchedulingPass {
         task.status.timestamp = draft.now
         task.status.message = "scheduler assigned task to node"
         task.status.note(note)
+        if let command = snapshot.loadCommand(for: task) { task.changeData { $0.load = command } }
         draft.put(task)
     }
 

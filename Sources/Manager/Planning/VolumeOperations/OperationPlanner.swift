@@ -19,9 +19,13 @@ enum OperationPlanner {
             }
             if isComplete(operation, draft.snapshot) {
                 handOver(operation, &draft)
+                DumpPlanner.noteEnd(of: operation, &draft)
                 operation.phase = .done
             } else if let reason = failure(of: operation, draft.snapshot) {
-                (operation.phase, operation.error) = (.failed, reason)
+                operation.error = reason
+                // The target may have replaced some of the volumes.
+                if operation.phase == .finishing, operation.loads != nil { DumpPlanner.noteEnd(of: operation, &draft) }
+                operation.phase = .failed
                 operation.hasTargetFailed = operation.steps[operation.targetID]?.error != nil
             } else {
                 advance(&operation, &draft)
@@ -117,7 +121,14 @@ enum OperationPlanner {
 
     /// A round may be committed in part, so each write here is right with only those before it, and can be made again.
     private static func handOver(_ operation: VolumeOperation, _ draft: inout Draft) {
-        guard operation.sourceID != operation.targetID else { return }
+        guard operation.sourceID != operation.targetID else {
+            for var record in operation.volumes.compactMap({ draft.snapshot.volume($0.name, on: operation.targetID) })
+            where record.awaitedBackup != nil && operation.course.origin == .backup {
+                record.awaitedBackup = nil
+                draft.put(volume: record)
+            }
+            return
+        }
         let group = VolumeGroup(of: operation, draft.snapshot)
         for lineage in operation.volumes.compactMap(\.lineage) {
             guard var copies = draft.snapshot.get(VolumeCopies.self, lineage) else { continue }
@@ -137,11 +148,13 @@ enum OperationPlanner {
                 (arrived.slots, arrived.isReleased) = (Set(arrived.slots + record.slots).sorted(), nil)
                 arrived.volume.size = arrived.volume.size ?? record.volume.size
                 arrived.uses = record.uses ?? arrived.uses
+                arrived.loads = record.loads ?? arrived.loads
                 if arrived.volume.isFolder { arrived.volume.labels = record.volume.labels }
                 draft.put(volume: arrived)
             }
             (record.slots, record.isReleased) = ([], true)
             record.uses = nil
+            record.loads = nil
             if record.state == .present { draft.put(volume: record) } else { draft.delete(volume: record.id) }
         }
     }

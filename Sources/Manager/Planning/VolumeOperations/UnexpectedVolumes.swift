@@ -65,8 +65,12 @@ extension Draft {
 }
 
 extension Transaction {
-    /// For a restored state. Its operations may have ended long ago, and repeating their steps would replace or set aside current data.
-    package mutating func forgetVolumeOperations() {
+    /// For a restored state. Its operations and loads may have ended long ago, and repeating their steps would replace or set aside current data.
+    package mutating func forgetVolumeOperations() throws {
         for operation in snapshot.operations { delete(VolumeOperation.self, operation.id) }
+        for var record in snapshot.volumesWithLoads {
+            record.loads = nil
+            try put(record)
+        }
     }
 }

@@ -38,7 +38,7 @@ package struct VolumeGroup {
     /// come along: their tasks have shared these files.
     static func restoring(_ record: ClusterVolume, _ snapshot: Snapshot) -> VolumeGroup {
         var group = VolumeGroup(of: [record], on: record.nodeID, snapshot)
-        guard !snapshot.isUp(record.nodeID) else { return group }
+        guard !snapshot.isUp(record.nodeID) || record.awaitedBackup != nil else { return group }
         let folders = snapshot.volumes(onNode: record.nodeID).filter {
             $0.volume.isFolder && $0.volume.mounting == nil && $0.isReleased != true
                 && (!$0.slots.isEmpty || $0.awaitedBackup != nil)

@@ -58,6 +58,7 @@ struct VolumePlacement {
         if let operation = operation(stopping: group.tasks[0]) {
             return group.hold(VolumeWait.text(for: operation, snapshot))
         }
+        if let note = snapshot.loadWait(for: group.tasks[0]) { return group.hold(note) }
         let survey = survey(for: group.tasks[0])
         if let (path, hostname) = survey?.awaited {
             return group.hold(TaskNote("asking \(hostname) whether it has \(path)", .awaitsFolderReport))

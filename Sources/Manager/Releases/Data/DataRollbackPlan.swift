@@ -33,7 +33,12 @@ struct DataRollbackPlan {
         // If one snapshot is gone, the backup stands in for all, so that the volumes of a task stay from one moment.
         let backup =
             lostSnapshots.isEmpty ? nil : undone.data?.backupID.flatMap { snapshot.get(ClusterBackup.self, $0) }
+        let rebuilt = Self.placesRebuiltFromDumps(undone.data?.places ?? [], snapshot)
         for var place in undone.data?.places ?? [] {
+            if case .unsaved = place.source, rebuilt.contains(place.name) {
+                restored.append(place)
+                continue
+            }
             let record = Self.record(of: place, snapshot)
             if case .snapshot = place.source, let backup,
                 let row = record.flatMap({ snapshot.backup(of: $0, among: Set(backup.volumeBackups)) }),
@@ -62,7 +67,9 @@ struct DataRollbackPlan {
                     + Self.backupAdvice(for: target, snapshot)
             )
         }
-        recoveries = try RestorePlan(rows, rules).operations
+        let loads = try RestoreLoads(try RestorePlan(rows, rules).operations, OperationRequest(), rules)
+        recoveries = loads.operations
+        warnings += loads.warnings
         if let moved = recoveries.first(where: { !$0.sourceID.isEmpty && $0.sourceID != $0.targetID }) {
             throw Refusal(
                 .invalid,
@@ -73,6 +80,16 @@ struct DataRollbackPlan {
             "\($0.title) is newer than the saved data, and stays as it is. A later release that mounts it finds its "
                 + "present files, unless you remove it with 'clusterctl volume rm --node \($0.hostname) \($0.volume.shortName)'"
         }
+    }
+
+    /// The names of the volumes that databases rebuild from the dumps among these places.
+    private static func placesRebuiltFromDumps(_ places: [ReleaseData.Place], _ snapshot: Snapshot) -> [String] {
+        let rows = places.compactMap { place -> VolumeBackup? in
+            guard case .backup(let id) = place.source else { return nil }
+            return snapshot.get(VolumeBackup.self, id)
+        }
+        return DatabaseRestore.all(in: rows, BackupSelection(snapshot)).filter { $0.problem == nil }.flatMap(\.replaced)
+            .map(\.name)
     }
 
     /// The release whose saved data belongs to the target. Releases that ended while they saved data have changed nothing.

@@ -81,7 +81,7 @@ struct PreviewCopyPlan {
             throw Refusal(
                 .invalid, "the preview has only a part of its data. Run 'clusterctl stack rm \(stack)', and push again")
         }
-        try restore(wanted, onOneOf: nodes)
+        try restore(wanted, for: site.services, onOneOf: nodes)
     }
 
     /// Whether an operation fills one of these volumes, or has failed and is not cleaned up.
@@ -113,7 +113,9 @@ struct PreviewCopyPlan {
         lines += copies.map { "\($0.volume.shortName) gets a snapshot of \($0.source.title)" }
     }
 
-    private mutating func restore(_ copies: [PreviewVolumes.Copy], onOneOf nodes: [Node]) throws {
+    private mutating func restore(_ copies: [PreviewVolumes.Copy], for services: [Service], onOneOf nodes: [Node])
+        throws
+    {
         let rows = try backups(of: copies.map(\.source))
         // The node that has the data suits the services.
         let rank = { (node: Node) in (node.problem == nil ? 0 : 1, node.id == copies[0].source.nodeID ? 0 : 1, node.id)
@@ -135,11 +137,33 @@ struct PreviewCopyPlan {
                 "\(copy.volume.shortName) gets the backup of \(copy.source.title) from \(Timestamp(seconds: row.createdAt.seconds))"
             )
         }
-        steps.append(
-            .restore(
-                VolumeOperation(
-                    id: rules.identifiers.next(), .recovery(backups: ids), volumes, from: "", to: node.id, at: rules.now
-                )))
+        var operation = VolumeOperation(
+            id: rules.identifiers.next(), .recovery(backups: ids), volumes, from: "", to: node.id, at: rules.now)
+        // A volume that a later push adds must not reset the preview's database.
+        if isNew { try addLoads(to: &operation, of: rows, for: services) }
+        steps.append(.restore(operation))
+    }
+
+    /// Has the preview's databases load their dumps, as those of its stack would after a restore.
+    private mutating func addLoads(
+        to operation: inout VolumeOperation, of rows: [VolumeBackup], for services: [Service]
+    )
+        throws(Refusal)
+    {
+        for database in DatabaseRestore.all(in: rows, selection) {
+            guard let copy = services.first(where: { $0.spec.nameInStack == database.service.spec.nameInStack }) else {
+                continue
+            }
+            if let problem = database.problem {
+                throw Refusal(.invalid, "in the preview, \(problem). \(database.remedy)")
+            }
+            warnings += [database.warning].compactMap(\.self)
+            var load = database.load(storedOn: operation.volumes[0].name)
+            load.slot = copy.example(slot: 1).slotName
+            guard case .dump = database.outcome, operation.loads?.contains(load) != true else { continue }
+            operation.loads = (operation.loads ?? []) + [load]
+            lines.append("\(copy.name ?? copy.id) loads its dump")
+        }
     }
 
     /// The rows of the newest complete backup that has all these places.

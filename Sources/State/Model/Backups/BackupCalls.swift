@@ -136,6 +136,10 @@ public struct BackupListing: Codable, Sendable, Equatable {
     public var warnings: [String] = []
     /// After the restore of a cluster: the number of volumes that are being restored, or are about to be.
     public var restoring = 0
+    /// After the restore of a cluster, until backups are turned on: every place that it had.
+    public var places: [RecoveredPlace]?
+    /// The dumps that restores have yet to load; nil for none.
+    public var loads: [DumpLoad.Status]?
     /// While backups are not set up: the number of places of data. Nil if there are none, or the reminder is off.
     public var unsavedPlaces: Int?
     /// In the answer to a change of the settings: the workers that cannot open the target.
@@ -150,6 +154,8 @@ public struct BackupListing: Codable, Sendable, Equatable {
         case steps = "Steps"
         case warnings = "Warnings"
         case restoring = "Restoring"
+        case places = "Places"
+        case loads = "Loads"
         case unsavedPlaces = "UnsavedPlaces"
         case targetWarnings = "TargetWarnings"
     }
@@ -189,6 +195,8 @@ public struct RecoveryRequest: Codable, Sendable, Equatable {
     public var backupID: String?
     /// See `BackupConfiguration.restoresToSameHosts`.
     public var restoresToSameHosts: Bool?
+    /// See `OperationRequest.startsAsIs`.
+    public var startsAsIs: Bool?
     public var advertiseAddress: String?
     public var dataPathAddress: String?
 
@@ -199,6 +207,7 @@ public struct RecoveryRequest: Codable, Sendable, Equatable {
         case passphrase = "Passphrase"
         case backupID = "BackupID"
         case restoresToSameHosts = "SameHosts"
+        case startsAsIs = "AsIs"
         case advertiseAddress = "AdvertiseAddr"
         case dataPathAddress = "DataPathAddr"
     }

@@ -132,6 +132,8 @@ public struct BackupConfiguration: ClusterObject {
     public var takeover: Takeover?
     /// After the restore of a cluster, until backups are turned on: the data that is older than its backup, or is missing.
     public var recoveryWarnings: [String]?
+    /// For the same time: the places that do not come from a backup of their own. `RecoveryReport` derives the state of the others.
+    public var recoveredPlaces: [RecoveredPlace]?
 
     public var name: String? { nil }
 
@@ -160,7 +162,9 @@ public enum BackupLabel {
     public static func mistake(inVolumeLabels labels: [String: String]) -> String? {
         for (key, value) in labels.sorted(by: { $0.key < $1.key })
         where key.hasPrefix(bytes: "martlet.") && key.utf8.count < 40 {
-            if key == command || key == exclude { return "the label \(key) belongs on a service, not on a volume" }
+            if [command, exclude, load].contains(key) {
+                return "the label \(key) belongs on a service, not on a volume"
+            }
             guard let meant = [include, pause].first(where: { Suggestion.distance(key, $0) <= 2 }) else { continue }
             if key != meant { return "the label \(key) of a volume is unknown. Did you mean \(meant)?" }
             if Bool(value) == nil { return "the label \(key) must be true or false, not '\(value.prefix(60))'" }

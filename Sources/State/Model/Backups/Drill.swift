@@ -60,6 +60,8 @@ public struct Drill: ClusterObject {
         public var serviceIDs: [String]
         /// The nodes that were chosen for it. The restore has failed on all but the last.
         public var nodeIDs: [String] = []
+        /// The dumps that its services load.
+        public var loads: [DumpLoad]?
 
         public init(backups: [String: String], serviceIDs: [String]) {
             self.backups = backups

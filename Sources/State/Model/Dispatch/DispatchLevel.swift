@@ -48,6 +48,8 @@ public enum DispatchLevel {
     public static let nodeProbes = 3
     /// A manager takes `nodesLosingLargePackets`.
     public static let largeProbes = 3
+    /// `TaskData.load`, and recoveries without backups, which empty their volumes.
+    public static let dumpLoads = 3
 }
 
 /// A program or kernel feature that a host may lack. Unknown names are kept and ignored.

@@ -12,7 +12,7 @@ extension SettingTable {
         martlet.job.timeout martlet.update.check martlet.traefik.redirect martlet.placement.rebalance
         martlet.image.window martlet.image.timezone martlet.alert.* martlet.sleep martlet.data.replicated
         """: .harmless,
-        "martlet.backup.command martlet.backup.check": .init(.runsCommand),
+        "martlet.backup.command martlet.backup.check martlet.backup.load": .init(.runsCommand),
         // It names the variables that a run may be given.
         "martlet.job.parameters": .init(.runsCommand),
         // The node requests this page from the containers.

@@ -50,6 +50,8 @@ public struct ClusterVolume: ClusterObject {
     public var isReleased: Bool?
     /// After the restore of a cluster: the `VolumeBackup` that another node is to restore in its place.
     public var awaitedBackup: String?
+    /// The slots that must load a dump since this volume was restored; nil for none.
+    public var loads: [DumpLoad]?
     /// The mounts of `slots` whose data is here. One ends when a task has run with something else at its target.
     public var uses: [Use]?
     /// Users' decisions about mounts that are going to get another source.
@@ -83,6 +85,7 @@ public struct ClusterVolume: ClusterObject {
         case slots = "Slots"
         case isReleased = "Released"
         case awaitedBackup = "AwaitedBackup"
+        case loads = "Loads"
         case uses = "Uses"
         case replacements = "Replacements"
     }

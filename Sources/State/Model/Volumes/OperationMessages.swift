@@ -10,6 +10,8 @@ public struct OperationRequest: Codable, Sendable, Equatable {
     public var name: String?
     /// Whether the tasks may start without those of their volumes that have no copy, or no backup.
     public var allowsEmpty: Bool?
+    /// For a backup: whether a database starts on the files as the backup has them, without loading a dump.
+    public var startsAsIs: Bool?
     /// True asks what would happen, and changes nothing.
     public var isPlan: Bool?
 
@@ -21,6 +23,7 @@ public struct OperationRequest: Codable, Sendable, Equatable {
         case options = "DriverOpts"
         case name = "Name"
         case allowsEmpty = "AllowEmpty"
+        case startsAsIs = "AsIs"
         case isPlan = "Plan"
     }
 }
@@ -46,6 +49,8 @@ public struct OperationSummary: Codable, Sendable, Equatable {
     public var age: Double?
     /// Whether both nodes have cleaned up after it.
     public var isSettled = false
+    /// The slots that load a dump after it.
+    public var loads: [String]?
     /// In the answer to the request for a recovery: the `ClusterBackup` that is restored, and the data that does not come from it.
     public var backupID: String?
     public var warnings: [String]?
@@ -53,6 +58,7 @@ public struct OperationSummary: Codable, Sendable, Equatable {
     public init(_ operation: VolumeOperation, source: String, target: String) {
         id = operation.id
         kind = operation.course.name
+        loads = operation.loads?.map(\.slot)
         volumes = operation.volumes.map(\.shortName)
         (self.source, self.target, targetID) = (source, target, operation.targetID)
         (phase, error) = (operation.phase, operation.error)
@@ -74,6 +80,7 @@ public struct OperationSummary: Codable, Sendable, Equatable {
         case received = "Received"
         case age = "Age"
         case isSettled = "Settled"
+        case loads = "Loads"
         case backupID = "BackupID"
         case warnings = "Warnings"
     }

@@ -1,5 +1,7 @@
 /// The managers' decisions about the data of one task. Nodes below `DispatchLevel.folders` ignore them.
 public struct TaskData: Codable, Sendable, Equatable {
+    /// The command that loads a dump before the task counts as running. The leader removes it afterwards.
+    public var load: String?
     /// The targets of the bind mounts whose source the node creates if it is missing.
     public var createdMounts: [String]?
     /// The volume or folder whose files the node copies into an empty mount before the start, by the mount's target.
@@ -20,6 +22,7 @@ public struct TaskData: Codable, Sendable, Equatable {
     public init() {}
 
     enum CodingKeys: String, CodingKey {
+        case load = "Load"
         case createdMounts = "CreatedMounts"
         case copies = "Copies"
         case requiredCopies = "RequiredCopies"

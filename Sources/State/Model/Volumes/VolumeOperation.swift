@@ -15,6 +15,7 @@ public struct VolumeOperation: ClusterObject {
         case restore(snapshotID: String)
         /// The target restores backups: the ID of a `VolumeBackup` for the name of each volume. It may be the source too.
         /// A folder has no entry if it comes with the backup of one that contains it.
+        /// Without any entry, the volumes are emptied. That needs `DispatchLevel.dumpLoads`.
         case recovery(backups: [String: String])
         /// The only volume gets the driver `martlet` on its own node. Needs `CommandLevel.stackBackups` and `DispatchLevel.dataGuard`.
         case conversion(options: [String: String])
@@ -44,6 +45,8 @@ public struct VolumeOperation: ClusterObject {
         public var damagedVolume: String?
         /// In a report: a message for each folder in which a recovery has found content.
         public var warnings: [String]?
+        /// In a report: the folders that a recovery has kept, because they are newer than their backups.
+        public var keptFolders: [String]?
 
         public init(_ phase: Phase, error: String? = nil) {
             self.phase = phase
@@ -73,6 +76,10 @@ public struct VolumeOperation: ClusterObject {
     public var isHeld: Bool?
     /// For the recovery of a cluster: the times of the backups of folders. A folder that has survived with newer files stays as it is.
     public var survivorsAfter: [String: Timestamp]?
+    /// For a recovery: the dumps that are loaded after it.
+    public var loads: [DumpLoad]?
+    /// For a recovery: the slots whose earlier `DumpLoad` it ends.
+    public var cancelledLoads: [String]?
     public var phase = Phase.waiting
     /// Why it has failed.
     public var error: String?

@@ -105,6 +105,8 @@ public enum CommandLevel {
     public static let hostnames = 16
     /// `RejoinGrant`.
     public static let rejoinGrants = 16
+    /// `DumpLoad`.
+    public static let dumpLoads = 16
     /// `LearnedUsage`, and automatic moves that follow the update order.
     public static let learnedUsage = 16
     /// The level of managers that announce none.

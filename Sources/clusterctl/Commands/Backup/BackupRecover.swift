@@ -12,6 +12,7 @@ enum BackupRecover: Command {
         summary: "Restore a whole cluster from its backups, on a node that is in no cluster",
         options: BackupArguments.target + [
             BackupArguments.backup, .flag("same-hosts", "Each volume waits for a node with the host name that it had"),
+            BackupRestore.asIsOption,
             .value(
                 "advertise-addr", "IP[:PORT]",
                 "Address at which other nodes reach this one (default: the only address of this host)"),
@@ -19,7 +20,8 @@ enum BackupRecover: Command {
         ],
         notes: [
             "This node becomes the only manager, and gets all volumes whose tasks it can run. Tasks start when their volumes are back.",
-            "A folder that has survived on its host with newer files is kept, unless you give --backup. Damaged parts are listed, and all others are restored.",
+            "Data that has survived on its host is kept, unless you give --backup.",
+            "It lists every volume and bind mount as restored, kept, waiting, excluded, missing or damaged. It fails if one is missing or damaged.",
             "The restored cluster makes no backups until 'clusterctl backup configure --enable'.",
         ],
         examples: [
@@ -40,6 +42,7 @@ enum BackupRecover: Command {
         (request.advertiseAddress, request.dataPathAddress) = (
             arguments.value("advertise-addr"), arguments.value("data-path-addr")
         )
+        request.startsAsIs = arguments.flag("as-is") ? true : nil
         let answer = try await session.showing("fetching the state and the images") { [request] in
             try await session.engine.fetch(RestoreAnswer.self, ["swarm", "recover"], method: .post, json: request)
         }
@@ -54,26 +57,45 @@ enum BackupRecover: Command {
 
             """)
         let listing = try await waitForVolumes(in: session)
+        let places = listing.places ?? []
+        if !places.isEmpty { try show(places, in: session) }
         session.console.warn(of: listing.warnings)
+        try LoadWait.report(listing.loads ?? [], in: session)
         if listing.backups.last(where: { $0.phase == .done })?.damage == .damaged {
             throw Failure("the backup is damaged, and all but the parts above are restored")
         }
+        let lost = places.filter { [.missing, .damaged].contains($0.state) }.map(\.name)
+        guard lost.isEmpty else {
+            throw Failure(
+                Terminal.harmless("the cluster runs, but this data is not restored: \(lost.joined(separator: ", "))"),
+                hint: "'clusterctl status' shows the tasks that wait for it, and what you can do.")
+        }
     }
 
-    /// Returns when each volume is back, or waits for a node or a decision.
+    /// Lists the places. The table is not cut to the width of the terminal, because a note may have a command.
+    private static func show(_ places: [RecoveredPlace], in session: Session) throws {
+        let rows = try places.map { place in
+            Listing.Row(
+                cells: [place.name, place.hostname, place.state.rawValue, place.note ?? ""].map {
+                    Terminal.harmless($0)
+                },
+                object: try HTTPJSON.decode(JSONValue.self, from: JSON.encode(place)), id: place.name)
+        }
+        let columns: KeyValuePairs = ["DATA": "Name", "FROM": "Hostname", "STATUS": "State", "NOTE": "Note"]
+        session.console.write(try Listing(columns, rows: rows).text(.table))
+    }
+
+    /// Returns when each volume is back and each dump is loaded, or waits for a node or a decision.
     private static func waitForVolumes(in session: Session) async throws -> BackupListing {
         let progress = session.console.progress()
         defer { progress?.clear() }
-        var shown = Set<String>()
         while true {
             let (listing, operations) = (try await session.backups(), try await OperationWait.list(in: session))
-            for operation in operations where operation.phase == .done && shown.insert(operation.id).inserted {
-                progress?.clear()
-                session.console.line(operation.outcome)
-            }
-            guard listing.restoring > 0 else { return listing }
+            let loading = (listing.loads ?? []).filter(\.isUnderWay)
+            guard listing.restoring > 0 || !loading.isEmpty else { return listing }
             progress?.show(
-                operations.filter { !$0.phase.isOver }.map(\.progress) + ["volumes left: \(listing.restoring)"])
+                operations.filter { !$0.phase.isOver }.map(\.progress) + loading.map(\.progress)
+                    + ["volumes left: \(listing.restoring)"])
             try await Task.sleep(for: interval)
         }
     }

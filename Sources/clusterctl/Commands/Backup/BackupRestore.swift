@@ -8,6 +8,8 @@ import Stacks
 enum BackupRestore: Command {
     static let nodeOption = Syntax.Option.value(
         "node", "HOST", "The node that had the volume, if several had one of that name")
+    static let asIsOption = Syntax.Option.flag(
+        "as-is", "Start databases without loading their dumps, even if they are empty or their files are inconsistent")
 
     static let syntax = Syntax(
         path: ["backup", "restore"], summary: "Restore a volume, a service or a stack from a backup",
@@ -16,7 +18,7 @@ enum BackupRestore: Command {
             .init("NODE", "The node that gets it (default its own, or one that fits)", .optional),
         ],
         options: BackupArguments.scope + [
-            BackupArguments.backup, nodeOption,
+            BackupArguments.backup, nodeOption, asIsOption,
             .value(
                 "as", "NAME", "Restore into a new volume, or with --stack as a second, isolated stack. No task stops"),
             .flag("empty", "On another node, start the tasks without those of their volumes that have no backup"),
@@ -29,6 +31,7 @@ enum BackupRestore: Command {
         notes: [
             "The files are fetched while the tasks run. Then the tasks restart with them. The former data is set aside, or kept as a snapshot.",
             "On another node, the other volumes of these tasks are restored too.",
+            "A service with the label martlet.backup.load loads its dump before it gets requests.",
             "--stack and --service take the newest backup that has all of their data.",
             "A stack that was removed comes back whole, with its variables, keys, secrets and images.",
         ],
@@ -88,6 +91,7 @@ enum BackupRestore: Command {
         func send(isPlan: Bool, backupID: String?) async throws -> [OperationSummary] {
             var request = wanted
             request.allowsEmpty = arguments.flag("empty")
+            request.startsAsIs = arguments.flag("as-is") ? true : nil
             request.isPlan = isPlan ? true : nil
             return try await session.engine.fetch(
                 [OperationSummary].self, ["cluster", "volume-backups"] + path,
@@ -97,17 +101,21 @@ enum BackupRestore: Command {
         for plan in plans {
             session.console.line(
                 Terminal.harmless("\(plan.plan), from \(origin ?? "the backup \(plan.backupID ?? "")")"))
+            for slot in plan.loads ?? [] { session.console.line(Terminal.harmless("load the dump of \(slot)")) }
             session.console.warn(of: plan.warnings)
         }
         guard !arguments.flag("plan") else { return }
         let replacing = plans.filter { !$0.source.isEmpty }
-        if !replacing.isEmpty {
+        let isLoading = plans.contains { $0.loads != nil }
+        if !replacing.isEmpty || isLoading {
             let lost = Set(replacing.filter { $0.source != $0.target }.map(\.source)).sorted()
             let warning = lost.map { "If \($0) is lost, turn it off first. " }.joined()
             try await arguments.confirm("\(warning)Go back to this backup?", in: session)
         }
         let begun = try await send(isPlan: false, backupID: plans.first?.backupID)
-        if !arguments.flag("detach") { try await OperationWait.run(begun, in: session) }
+        guard !arguments.flag("detach") else { return }
+        try await OperationWait.run(begun, in: session)
+        try await LoadWait.run(for: begun.flatMap { $0.loads ?? [] }, in: session)
     }
 
     /// The names of the volumes that these backups may be restored to: their own, and those that their slots use now.

@@ -33,7 +33,7 @@ import Testing
         #expect((ScaleLabel.all + PolicyLabels.names).filter { SettingTable.labels[$0] == nil } == [])
     }
 
-    @Test(arguments: [BackupLabel.command, BackupLabel.check])
+    @Test(arguments: [BackupLabel.command, BackupLabel.check, BackupLabel.load])
     func teamCannotSetACommandForAServiceThatReachesItsNode(label: String) throws {
         var world = try cluster()
         try world.route("agent", nil, as: "red", labels: ["note": "harmless"])

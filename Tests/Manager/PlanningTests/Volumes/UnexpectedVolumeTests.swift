@@ -70,7 +70,7 @@ import Testing
         move.phase = .copying
         cluster.machines["node3"]?.volume?.arrivedBy = move.id
         try cluster.world.commit { try $0.put(move) }
-        try cluster.world.commit { $0.forgetVolumeOperations() }
+        try cluster.world.commit { try $0.forgetVolumeOperations() }
         try cluster.run(steps: 30)
         #expect(cluster.machines["node3"]?.volume != nil)
     }

@@ -99,6 +99,9 @@ extension VolumeInventory {
                 try transaction.noteReading(of: VolumeBackup.self, row.id, damage: nil)
             }
         }
+        for folder in operation.volumes where step.keptFolders?.contains(folder.name) == true {
+            try transaction.noteKept(folder, of: transaction.snapshot.hostname(of: nodeID), hasBackup: true)
+        }
         let isOfLostNode = !operation.sourceID.isEmpty && !transaction.snapshot.has(Node.self, operation.sourceID)
         guard let warnings = step.warnings, isOfLostNode, var configuration = transaction.snapshot.backupConfiguration,
             configuration.settings.isEnabled != true

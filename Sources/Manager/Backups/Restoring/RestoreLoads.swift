@@ -1,0 +1,158 @@
+package import Model
+package import Planning
+import Platform
+package import Store
+
+/// Adds the loading of dumps to the operations of a restore, and refuses one that would leave a database on unusable files. Pure.
+package struct RestoreLoads {
+    package private(set) var operations: [VolumeOperation]
+    package private(set) var warnings: [String] = []
+    private let snapshot: Snapshot
+    private let request: OperationRequest
+    private let scope: BackupScope
+
+    /// - Parameter former: the state in the backup, which has the settings of services that were removed since.
+    /// - Throws: `Refusal` with the choices that the user has.
+    package init(
+        _ operations: [VolumeOperation], _ request: OperationRequest,
+        scope: BackupScope = BackupScope(),
+        former: Snapshot? = nil, _ rules: OperationRules
+    ) throws {
+        self.operations = operations
+        self.request = request
+        self.scope = scope
+        let snapshot = rules.view.snapshot
+        self.snapshot = snapshot
+        let restored = operations.flatMap(\.backupRows).compactMap { snapshot.get(VolumeBackup.self, $0.value) }
+        var databases: [DatabaseRestore] = []
+        // A volume under a new name starts no service.
+        if request.name == nil {
+            let backups = Set(restored.map(\.backupID)).sorted().compactMap { snapshot.get(ClusterBackup.self, $0) }
+            let rows = restored + backups.flatMap(\.volumeBackups).compactMap { snapshot.get(VolumeBackup.self, $0) }
+            databases = DatabaseRestore.all(in: rows, BackupSelection(snapshot))
+            databases += (former.map { DatabaseRestore.all(in: rows, BackupSelection($0)) } ?? []).filter {
+                snapshot.service(ofSlot: $0.slot) == nil
+            }
+        }
+        for database in databases { try add(database) }
+        let judged = Set(databases.flatMap(\.places).compactMap(\.row?.id))
+        warnings += restored.filter { [.command, .live].contains($0.method) && !judged.contains($0.id) }.map {
+            "the backup read \($0.displayName) while its tasks were running. The files may be from different moments"
+        }
+    }
+
+    private mutating func add(_ database: DatabaseRestore) throws {
+        let restored = database.places.filter(isRestored)
+        guard !restored.isEmpty else { return }
+        let isComplete = database.saved.allSatisfy(isRestored)
+        // Another service may keep its dump in the same volume.
+        let isMeant = scope.service.map { $0.lowercased() == database.name.lowercased() } ?? true
+        let isAsIs = request.startsAsIs == true
+        switch database.outcome {
+        case .files:
+            if restored.contains(where: \.isLive) { warnings += [database.warning].compactMap(\.self) }
+        case .torn(let places):
+            guard places.contains(where: isRestored) else { return }
+            try refuse(database, unless: isAsIs)
+        case .empty(let places):
+            if places.allSatisfy({ staysInUse($0, beside: restored[0]) }) {
+                warnings.append(
+                    "\(database.name) keeps its current \(DatabaseRestore.titles(places)), and does not load the restored dump. "
+                        + database.remedy)
+            } else {
+                try refuse(database, unless: isAsIs || request.allowsEmpty == true)
+            }
+        case .dump(let files):
+            if isAsIs {
+                warnings.append("\(database.name) does not load its dump, and starts on its files as they are")
+            } else if isComplete, isMeant || files.contains(where: isRestored) {
+                return try addLoad(of: database)
+            } else if files.contains(where: isRestored) {
+                throw Refusal(
+                    .invalid,
+                    "\(database.name) gets \(DatabaseRestore.titles(files)) back from its dump. Run 'clusterctl backup restore "
+                        + "--service \(database.name)'. With --as-is, it starts on the files that the backup read while it was writing"
+                )
+            }
+        }
+        guard isComplete, isMeant, snapshot.volumesWithLoads.contains(where: { $0.hasLoad(of: database.slot) }),
+            let index = operation(for: restored[0])?.index
+        else { return }
+        operations[index].cancelledLoads = (operations[index].cancelledLoads ?? []) + [database.slot]
+    }
+
+    private mutating func refuse(_ database: DatabaseRestore, unless isChosen: Bool) throws(Refusal) {
+        guard let problem = database.problem else { return }
+        guard !isChosen else { return warnings.append(problem) }
+        throw Refusal(
+            .invalid,
+            "\(problem). \(database.remedy). To start it without loading a dump, run 'clusterctl backup restore' with --as-is"
+        )
+    }
+
+    /// The files that the dump replaces are not downloaded. `DumpPlanner` empties them when the dump is in place.
+    private mutating func addLoad(of database: DatabaseRestore) throws(Refusal) {
+        for place in database.replaced {
+            guard let (index, name) = operation(for: place) else { continue }
+            if let rest = operations[index].without(name) {
+                operations[index] = rest
+            } else {
+                operations.remove(at: index)
+            }
+        }
+        for place in database.saved {
+            guard let (index, name) = operation(for: place), operations[index].loads?.last?.slot != database.slot
+            else { continue }
+            let nodeID = operations[index].targetID
+            guard snapshot.read(Node.self, nodeID, { $0.reaches(dispatchLevel: DispatchLevel.dumpLoads) }) == true
+            else {
+                throw Refusal(
+                    .invalid, "\(snapshot.hostname(of: nodeID)) cannot load a dump. Upgrade clusterd there first")
+            }
+            operations[index].loads = (operations[index].loads ?? []) + [database.load(storedOn: name)]
+        }
+        warnings += [database.warning].compactMap(\.self)
+        guard !database.replaced.isEmpty else { return }
+        warnings.append(
+            "\(database.name) rebuilds \(DatabaseRestore.titles(database.replaced)) from its dump. The current files are set aside"
+        )
+    }
+
+    /// The operation that restores a place, and the name of the volume that it fills.
+    private func operation(for place: DatabaseRestore.Place) -> (index: Int, name: String)? {
+        for (index, operation) in operations.enumerated() {
+            if let name = operation.backupRows.first(where: { $0.value == place.row?.id })?.key { return (index, name) }
+        }
+        return nil
+    }
+
+    private func isRestored(_ place: DatabaseRestore.Place) -> Bool { operation(for: place) != nil }
+
+    /// Whether the node that gets another place of the slot has this one already.
+    private func staysInUse(_ place: DatabaseRestore.Place, beside other: DatabaseRestore.Place) -> Bool {
+        operation(for: other).flatMap { snapshot.volume(place.name, on: operations[$0.index].targetID) }?.state
+            == .present
+    }
+}
+
+extension ClusterVolume {
+    func hasLoad(of slot: String) -> Bool { loads?.contains { $0.slot == slot } == true }
+}
+
+extension VolumeOperation {
+    /// For a recovery: the name of each volume with the ID of its `VolumeBackup`, sorted by name.
+    var backupRows: [(key: String, value: String)] {
+        if case .recovery(let backups) = kind { backups.sorted { $0.key < $1.key } } else { [] }
+    }
+
+    /// The same recovery without one of its volumes; nil if it has no other.
+    fileprivate func without(_ name: String) -> VolumeOperation? {
+        guard case .recovery(let backups) = kind, backups.count > 1 else { return nil }
+        var rest = VolumeOperation(
+            id: id, .recovery(backups: backups.filter { $0.key != name }), volumes.filter { $0.name != name },
+            from: sourceID, to: targetID, at: createdAt)
+        rest.loads = loads
+        rest.cancelledLoads = cancelledLoads
+        return rest
+    }
+}

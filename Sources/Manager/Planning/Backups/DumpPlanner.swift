@@ -1,0 +1,139 @@
+package import Model
+import Platform
+package import Store
+
+/// Takes each `DumpLoad` to its end: empties the database's files, and gives the command to one task. Pure.
+///
+/// A load that has failed is not repeated, because the next task would start on a part of the data.
+enum DumpPlanner {
+    static func plan(_ draft: inout Draft) {
+        for var record in draft.snapshot.volumesWithLoads where record.awaitedBackup == nil {
+            let loads = (record.loads ?? []).compactMap { advance($0, on: record.nodeID, &draft) }
+            record.loads = loads.isEmpty ? nil : loads
+            draft.put(volume: record)
+        }
+    }
+
+    /// Stores the loads of a restore that has replaced data, in place of earlier ones of the same slots.
+    static func noteEnd(of operation: VolumeOperation, _ draft: inout Draft) {
+        let slots = (operation.loads ?? []).map(\.slot) + (operation.cancelledLoads ?? [])
+        for var record in draft.snapshot.volumesWithLoads where record.nodeID == operation.targetID {
+            let rest = (record.loads ?? []).filter { !slots.contains($0.slot) }
+            record.loads = rest.isEmpty ? nil : rest
+            draft.put(volume: record)
+        }
+        for var load in operation.loads ?? [] {
+            guard var record = draft.snapshot.volume(load.volume, on: operation.targetID) else { continue }
+            if let error = operation.error { load.block(because: "its restore has failed: \(error). Fix the cause") }
+            record.loads = (record.loads ?? []) + [load]
+            draft.put(volume: record)
+        }
+    }
+
+    /// - Returns: nil when the dump is loaded.
+    private static func advance(_ given: DumpLoad, on nodeID: String, _ draft: inout Draft) -> DumpLoad? {
+        var load = given
+        let snapshot = draft.snapshot
+        let tasks = snapshot.taskSet(onNode: nodeID).filter {
+            $0.slotName == given.slot && $0.status.state >= .assigned
+        }
+        let loading = tasks.filter { $0.data?.load != nil }
+        let isLoaded = load.obstacle == nil && loading.contains { $0.status.state == .running }
+        for var task in loading where isLoaded || task.status.state.isTerminal {
+            let hasStarted = task.status.containerStatus?.exitCode != nil
+            if !isLoaded, load.obstacle == nil, hasStarted || [.failed, .orphaned].contains(task.status.state) {
+                let cause = task.status.error ?? "its task was stopped"
+                load.block(because: "its dump was not loaded: \(cause.prefix(500)). Fix the cause")
+            }
+            task.changeData { $0.load = nil }
+            draft.put(task)
+        }
+        if isLoaded { return nil }
+        for task in tasks where !task.status.state.isTerminal && (load.obstacle != nil || task.data?.load == nil) {
+            draft.desire(.shutdown, of: task)
+        }
+        guard load.obstacle == nil, let service = snapshot.service(ofSlot: load.slot), !snapshot.isRestoring(load)
+        else { return load }
+        if service.spec.loadCommand == nil {
+            load.block(because: "its dump is not loaded. Give the service the label \(BackupLabel.load)")
+        } else if snapshot.read(Node.self, nodeID, { $0.reaches(dispatchLevel: DispatchLevel.dumpLoads) }) == false {
+            load.block(because: "\(snapshot.hostname(of: nodeID)) cannot load a dump. Upgrade clusterd there")
+        } else if !load.files.isEmpty {
+            emptyFiles(of: &load, service, on: nodeID, &draft)
+        }
+        return load
+    }
+
+    /// A recovery without backups sets the content of its volumes aside.
+    private static func emptyFiles(of load: inout DumpLoad, _ service: Service, on nodeID: String, _ draft: inout Draft)
+    {
+        let snapshot = draft.snapshot
+        if let operation = load.operationID.flatMap({ snapshot.get(VolumeOperation.self, $0) }) {
+            if let error = operation.error {
+                load.block(because: "its files could not be set aside: \(error). Fix the cause")
+            }
+            if operation.phase == .done { load.files = [] }
+            return
+        }
+        let task = service.example(slot: load.slot.split(byte: ".").last.flatMap { Int($0) })
+        let paths = load.files
+        let mounts = task.dataMounts(nodeID: nodeID, snapshot.read(Node.self, nodeID, \.description))
+        let names = mounts.filter { paths.contains($0.mount.target) }.map(\.name)
+        let all =
+            names.compactMap { snapshot.volume($0, on: nodeID) }
+            + task.anonymousVolumes(in: snapshot).filter {
+                $0.nodeID == nodeID && paths.contains($0.volume.target ?? "")
+            }
+        // Its task would wait for a volume that is lost.
+        for record in all where record.state == .missing { draft.delete(volume: record.id) }
+        let records = all.filter { $0.state == .present }
+        let rules = OperationRules(view: AccessView(whole: snapshot), now: draft.now)
+        guard !records.isEmpty else {
+            load.files = []
+            return
+        }
+        guard (try? rules.refuseBusy(records.map(\.volume.name), on: nodeID)) != nil else { return }
+        let group = VolumeGroup(of: records, on: nodeID, snapshot)
+        if let reason = group.obstacle(to: records) ?? records.compactMap(rules.sharing).first {
+            return load.block(because: "its files cannot be set aside: \(reason)")
+        }
+        var volumes = records.map(\.volume)
+        for index in volumes.indices { volumes[index].size = 0 }
+        let operation = VolumeOperation(
+            id: draft.newID(), .recovery(backups: [:]), volumes, from: nodeID, to: nodeID, at: draft.now)
+        draft.put(operation)
+        load.operationID = operation.id
+    }
+}
+
+extension Snapshot {
+    /// The records that store a `DumpLoad`.
+    package var volumesWithLoads: [ClusterVolume] {
+        indexed(ClusterVolume.self, by: VolumeIndex.awaited, VolumeIndex.loading)
+    }
+
+    /// Whether an operation has yet to restore another volume of the same slot.
+    fileprivate func isRestoring(_ load: DumpLoad) -> Bool {
+        operations.contains { !$0.phase.isOver && $0.loads?.contains { $0.slot == load.slot } == true }
+    }
+
+    /// The load that the task has to wait for, or to run.
+    func load(for task: ClusterTask) -> DumpLoad? {
+        volumesWithLoads.lazy.filter { task.slot != nil || $0.nodeID == task.nodeID }
+            .compactMap { $0.loads?.first { $0.slot == task.slotName } }.first
+    }
+
+    /// Why the task must not be assigned before its dump can be loaded; nil if it may be.
+    func loadWait(for task: ClusterTask) -> TaskNote? {
+        guard let load = load(for: task) else { return nil }
+        let begin = VolumeWait.prefix + load.volume
+        if let obstacle = load.obstacle { return TaskNote("\(begin): \(obstacle)", .volumeNeedsPerson) }
+        let isReady = load.files.isEmpty && !isRestoring(load)
+        return isReady ? nil : TaskNote("\(begin): it is being restored", .awaitsVolume)
+    }
+
+    /// The command with which a task that is being assigned loads its dump; nil if it has none to load.
+    func loadCommand(for task: ClusterTask) -> String? {
+        load(for: task).flatMap { _ in get(Service.self, task.serviceID)?.spec.loadCommand }
+    }
+}
