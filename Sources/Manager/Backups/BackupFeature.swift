@@ -34,8 +34,8 @@ package struct BackupFeature: LeaderFeature {
 
     /// The backups' copies of the state.
     package func archive(in snapshot: Snapshot) throws -> BackupArchive {
-        guard let storage = backups?.storage else { throw HTTPError.notLeading }
-        return BackupArchive(storage: storage, repository: try snapshot.backupRepository(.cluster))
+        guard let verifier = backups?.verifier else { throw HTTPError.notLeading }
+        return BackupArchive(verifier: verifier, repository: try snapshot.backupRepository(.cluster))
     }
 
     package func register(in leader: inout LeaderRoutes) {

@@ -14,7 +14,8 @@ enum CommandScope: Sendable {
             "timeline", "token", "user", "watch",
         ].map { [$0] }
         + [
-            "backup": ["configure", "drill", "get", "ls", "restore", "run", "verify"], "git": ["configure", "deploy"],
+            "backup": ["configure", "drill", "get", "ls", "pin", "restore", "run", "undo", "unpin", "verify"],
+            "git": ["configure", "deploy"],
             "manager": [
                 "add", "autolock", "backup", "ca", "client-certificate", "ls", "rm", "token", "transfer", "unlock-key",
             ],

@@ -48,7 +48,7 @@ enum CommandTree {
         VolumeSnapshots.self,
         VolumeClone.self, VolumeUpdate.self, VolumeDetach.self,
         BackupConfigure.self, BackupRun.self, BackupList.self, BackupVerify.self, BackupRestore.self,
-        BackupGet.self, BackupRecover.self, BackupDrill.self,
+        BackupUndo.self, BackupPin.self, BackupUnpin.self, BackupGet.self, BackupRecover.self, BackupDrill.self,
         SystemUsage.self, SystemPrune.self, SystemDialStdio.self,
         KeyValueGet.self, KeyValuePut.self, KeyValueList.self, KeyValueRemove.self, KeyValueWatch.self,
         KeyValueTransaction.self, KeyValueLock.self, KeyValueExport.self, KeyValueImport.self, KeyValueCompact.self,

@@ -31,6 +31,11 @@ struct FolderInspectorTests {
         ]
         for (name, kind) in kinds { #expect(inspector.look(at: folder.file(name))?.kind == kind, "\(name)") }
         #expect(["full", "empty"].map { inspector.look(at: folder.file($0))?.isEmpty } == [false, true])
+        #expect(
+            ["system", "own", "pipe", "file"].map { inspector.mayHoldData(folder.file($0)) } == [
+                true, true, false, false,
+            ])
+        #expect(!inspector.mayHoldData("/dev/shm"))
         #expect(try inspector.place(of: folder.file("moved/new/db")) == folder.file("full/new/db"))
         for name in ["full/out", "full/out/new", "nfs/db", "system/new", "nested", "pipe"] {
             #expect(throws: EngineError.self, "\(name)") { try inspector.place(of: folder.file(name)) }

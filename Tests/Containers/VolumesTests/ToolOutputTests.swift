@@ -46,8 +46,29 @@ import Testing
         ("Load(<data/cf8e>, 10, 0) failed: The specified key does not exist.", true),
         ("Fatal: load <index/0263829989>: invalid data returned", true), ("Fatal: repository is already locked", false),
         ("Load(<data/cf8e>, 10, 0) returned error, retrying after 1s: connection refused", false),
+        ("Fatal: packs from index missing in repo", true), ("Fatal: index is not complete", true),
+        ("Fatal: pack size does not match calculated size from index", true),
+        (#"invalid id "8b01": no matching ID found for prefix "8b01""#, true),
+        ("Fatal: load <lock/0263829989>: invalid data returned", false),
+        ("Fatal: unable to open config file: stat r/config: no such file or directory", false),
     ]) func damageIsToldFromATargetThatIsAway(errors: String, isDamage: Bool) {
         #expect(Restic.failure(on: "/backups", errors: errors, status: .exited(1)).isDamagedBackup == isDamage)
+    }
+
+    @Test func readThatEndsEarlyIsDamageOnlyIfItRepeatsForOneRange() {
+        let line = { (offset: Int, cause: String) in
+            "Load(<data/97e7>, 10, \(offset)) returned error, retrying after 1s: \(cause)\n"
+        }
+        #expect(Restic.retriesInVain(String(repeating: line(0, "ReadFull: unexpected EOF"), count: 5)))
+        #expect(!Restic.isDamage((0..<9).map { line($0, "unexpected EOF") }.joined()))
+        #expect(!Restic.isDamage(String(repeating: line(0, #"Get "https://s3.test/97e7": EOF"#), count: 9)))
+    }
+
+    @Test func missingTreeOfTheParentIsNoDeletedFile() {
+        let report =
+            #"{"message_type":"error","error":{"message":"tree da7f could not be loaded; the repository could be damaged: "#
+            + #"open data/7a/7a0d: no such file or directory"},"during":"archival"}"#
+        #expect(!Restic.lacksOnlyDeletedFiles(report) && Restic.isDamage(report))
     }
 
     @Test(

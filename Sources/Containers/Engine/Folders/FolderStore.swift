@@ -14,6 +14,8 @@ package final class FolderStore: Sendable {
         package var hold: String?
         /// The ID of the operation that brought it here.
         package var arrivedBy: String?
+        /// True if that operation has found no content to set aside.
+        package var wasEmpty: Bool?
         package var setAside: NodeVolume.SetAside?
 
         package init(_ kind: FolderKind) { self.kind = kind }

@@ -139,7 +139,12 @@ struct RecoveryStep: Sendable {
     /// The former data stays as a snapshot.
     private func replaceSubvolume(of own: Volume, _ lineage: String, by staged: String) async throws {
         try await parts.pool.change(lineage, describedAs: NodeVolume(own)) {
-            if Files.exists($0.data) { try await $0.takeSnapshot(.restore) } else { try await $0.createData() }
+            guard Files.exists($0.data) else { return try await $0.createData() }
+            // After a crash, the data may be the restored one already.
+            let name = UndoStep.snapshotName(before: operation.id)
+            if !$0.index.snapshots.contains(where: { $0.name == name }) {
+                try await $0.takeSnapshot(.restore, named: name)
+            }
         }
         try await parts.pool.change(lineage) { try await $0.replaceData(by: staged) }
     }
@@ -148,7 +153,7 @@ struct RecoveryStep: Sendable {
     /// volume at any moment, and the name never disappears from the node's reports.
     private func replace(_ folder: String, of own: Volume, by staged: String) async throws {
         guard try Self.inode(of: folder) != Files.read(staged + ".inode") else { return }
-        let mark = "\(operation.id) \(own.name)"
+        let mark = UndoStep.mark(of: own.name, before: operation.id)
         if !volumes.store.all.contains(where: { $0.arrivedBy == mark }) {
             var aside = volumes.store.aside(own, as: .replaced, at: parts.loop.time.wall)
             aside.arrivedBy = mark
@@ -174,7 +179,7 @@ struct RecoveryStep: Sendable {
         try checked(chmod(target, status.st_mode & 0o7777), "chmod", target)
     }
 
-    private static func inode(of path: String) throws(SystemError) -> [UInt8] {
+    static func inode(of path: String) throws(SystemError) -> [UInt8] {
         var status = stat()
         try checked(stat(path, &status), "stat", path)
         return Array("\(status.st_ino)".utf8)

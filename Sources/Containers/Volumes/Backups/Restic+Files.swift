@@ -59,8 +59,8 @@ extension Restic {
         }
         while case let bytes = try await output.read(upTo: Self.piece), !bytes.isEmpty { try await writer.write(bytes) }
         let status = await child.wait()
-        guard !status.isSuccess else { return }
         let errors = String(decoding: Self.beginning(of: readLog(in: secrets)), as: UTF8.self)
+        guard !status.isSuccess || Self.reportsDamage(errors) else { return }
         throw Self.failure(on: repository.url, errors: PrivateURL.hidingCredentials(in: errors), status: status)
     }
 }

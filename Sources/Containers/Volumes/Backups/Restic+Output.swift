@@ -30,27 +30,10 @@ extension Restic {
     /// Whether each file that a backup has reported as unreadable was gone.
     static func lacksOnlyDeletedFiles(_ errors: String) -> Bool {
         let reports = errors.lines.filter { $0.cut(bytes: #""message_type":"error""#).after != nil }
-        return !reports.isEmpty
+        return !reports.isEmpty && !reportsDamage(errors)
             && reports.allSatisfy { line in
                 [#""Err":2}"#, "no such file or directory"].contains { line.cut(bytes: $0).after != nil }
             }
-    }
-
-    /// The number of attempts to load a pack that the target does not have, in the words of a folder, SFTP, S3 and the gateway.
-    static func missingPacks(in errors: String) -> Int {
-        errors.lines.count { line in
-            line.hasPrefix(bytes: "Load(<data/")
-                && ["no such file", "does not exist", "(404)"].contains { line.cut(bytes: $0).after != nil }
-        }
-    }
-
-    /// Whether restic has found data missing or changed.
-    static func isDamage(_ errors: String) -> Bool {
-        let signs = [
-            "ciphertext verification failed", "not found in repository", "Unknown blob", "invalid data returned",
-            "file is too short",
-        ]
-        return missingPacks(in: errors) > 0 || signs.contains { errors.cut(bytes: $0).after != nil }
     }
 
     func failure(_ output: ChildProcess.Output) -> any Error {
@@ -72,7 +55,9 @@ extension Restic {
         }
         if mentions("Host key verification failed") { return unknownServerKey(of: url) }
         if isDamage(errors) {
-            return HTTPError(.internalServerError, "\(url) is damaged: \(reason)", reason: ErrorReason.damagedBackup)
+            let advice = mentions("load snapshot", "loading snapshot") ? ". \(StoredSnapshot.adviceOnUnreadable)" : ""
+            return HTTPError(
+                .internalServerError, "\(url) is damaged: \(reason)\(advice)", reason: ErrorReason.damagedBackup)
         }
         let advice = isLocked(errors) ? ". The lock of a host that is down ends after 30 minutes" : ""
         return EngineError(.runtime, "restic has failed on \(url): \(reason)\(advice)")

@@ -34,6 +34,7 @@ package struct Restic: Sendable {
     private static let lockWait: Duration = .seconds(120)
     /// The file in the folder of secrets that takes the messages of ssh. restic loses them if it ends before it has copied them.
     private static let sshLog = "ssh.log"
+    private static let discardingOutput = ["sh", "-c", #"exec "$@" >/dev/null"#, "sh"]
     private static let outputBytes = 4 << 30
     private static let meterInterval: Duration = .milliseconds(500)
     private static let proxyVariables = ["http_proxy", "https_proxy", "no_proxy"].flatMap { [$0, $0.uppercased()] }
@@ -68,10 +69,13 @@ package struct Restic: Sendable {
     /// Checks that the repository answers, and that the password opens it.
     package func open() async throws { try await run(["cat", "config", "--no-lock"], through: Self.firstAnswer) }
 
-    /// Oldest first.
+    /// Oldest first. A snapshot that restic cannot read has only its short ID and the tag `BackupTag.unreadable`.
     package func snapshots() async throws -> [StoredSnapshot] {
         let output = try await attempt(["snapshots", "--json", "--no-lock"])
-        return try decode([StoredSnapshot]?.self, from: output)?.sorted { $0.time < $1.time } ?? []
+        let unreadable = Self.unreadableSnapshots(in: output.stderrText).map {
+            StoredSnapshot(id: $0, time: .zero, tags: [BackupTag.unreadable])
+        }
+        return unreadable + (try decode([StoredSnapshot]?.self, from: output)?.sorted { $0.time < $1.time } ?? [])
     }
 
     package func hasLocks() async throws -> Bool {
@@ -94,7 +98,8 @@ package struct Restic: Sendable {
     package func rebuildIndex() async throws {
         if try await attemptWhenUnlocked(["rebuild-index", "--quiet", "--no-cache"]).status.isSuccess { return }
         // restic 0.14 gives up at an unreadable index unless it reads the headers of all packs.
-        try await run(["rebuild-index", "--quiet", "--no-cache", "--read-all-packs"])
+        let output = try await attempt(["rebuild-index", "--quiet", "--no-cache", "--read-all-packs"])
+        guard output.status.isSuccess else { throw failure(output) }
     }
 
     // MARK: Snapshots
@@ -110,6 +115,12 @@ package struct Restic: Sendable {
         let output = try await attempt(
             backup(tags: tags) + options + ["--", Self.root], through: Self.mounting(folder, "ro,nosymfollow"),
             meter: meter.map { ("rchar", $0) })
+        if output.status == Self.incomplete, Self.hasBlankError(output.stderrText),
+            let parent = options.compactMap({ $0.after(bytes: "--parent=") }).first
+        {
+            try await fetch(["ls", "--no-lock", "--", String(parent)], through: Self.discardingOutput)
+        }
+        if Self.reportsDamage(output.stderrText) { throw failure(output) }
         let isAccepted = isChanging && output.status == Self.incomplete && Self.lacksOnlyDeletedFiles(output.stderrText)
         return try decode(Summary.self, from: output, isAccepted: isAccepted)
     }
@@ -145,8 +156,7 @@ package struct Restic: Sendable {
     package func verify(_ snapshotID: String) async throws {
         // `dump` ends without an error at a folder that it cannot read, and `ls` reads no files.
         for arguments in [["ls", "--", snapshotID], ["dump", "--", snapshotID, "/"]] {
-            try await fetch(
-                ["--no-lock", "--no-cache"] + arguments, through: ["sh", "-c", #"exec "$@" >/dev/null"#, "sh"])
+            try await fetch(["--no-lock", "--no-cache"] + arguments, through: Self.discardingOutput)
         }
     }
 
@@ -156,13 +166,17 @@ package struct Restic: Sendable {
     ) async throws {
         var output = try await attempt(arguments, through: wrapper, meter: meter, stopsAtMissingPacks: stopsEarly)
         // A removal of old backups may have replaced packs meanwhile. Only a second failure shows damage.
-        if !output.status.isSuccess, stopsEarly, Self.isDamage(output.stderrText) {
+        if !Self.hasSucceeded(output), stopsEarly, Self.isDamage(output.stderrText) {
             output = try await attempt(arguments, through: wrapper, meter: meter, stopsAtMissingPacks: true)
         }
-        guard output.status.isSuccess else { throw failure(output) }
+        guard Self.hasSucceeded(output) else { throw failure(output) }
     }
 
     // MARK: The process
+
+    private static func hasSucceeded(_ output: ChildProcess.Output) -> Bool {
+        output.status.isSuccess && !reportsDamage(output.stderrText)
+    }
 
     /// A command that shows a folder as `root` to the program after it. The mount ends with that program.
     private static func mounting(_ folder: String, _ options: String) -> [String] {
@@ -175,7 +189,7 @@ package struct Restic: Sendable {
         _ arguments: [String], through wrapper: [String] = [], input: [UInt8] = [], meter: (String, Meter)? = nil
     ) async throws -> ChildProcess.Output {
         let output = try await attempt(arguments, through: wrapper, input: input, meter: meter)
-        guard output.status.isSuccess, !output.isTruncated else { throw failure(output) }
+        guard Self.hasSucceeded(output), !output.isTruncated else { throw failure(output) }
         return output
     }
 
@@ -236,7 +250,7 @@ package struct Restic: Sendable {
 
     private func watch(_ child: ChildProcess, meter: (field: String, take: Meter)?, log: String?) async {
         while (try? await loop.time.pause(for: Self.meterInterval)) != nil {
-            if let log, Self.missingPacks(in: String(decoding: Self.beginning(of: log), as: UTF8.self)) >= 3 {
+            if let log, Self.retriesInVain(String(decoding: Self.beginning(of: log), as: UTF8.self)) {
                 try? child.signal(SIGKILL)
             }
             guard let meter, let text = try? Files.readText("/proc/\(child.pid)/io") else { continue }

@@ -47,6 +47,13 @@ struct FolderInspector: Sendable {
         }
     }
 
+    /// Whether a path of the kind `system` is a directory that could hold data. A path that does not exist yet may become one.
+    func mayHoldData(_ path: String) -> Bool {
+        guard FolderPath.mayHoldData(path) else { return false }
+        guard !isOnNetwork(path), let real = Files.resolved(path) else { return true }
+        return FolderPath.mayHoldData(real) && (isOnNetwork(real) || Files.isDirectory(real))
+    }
+
     /// The path without links, at which a folder is or would be created.
     ///
     /// - Throws: `EngineError` if data cannot be kept there, or cannot be told from that of other file systems.
@@ -71,11 +78,14 @@ struct FolderInspector: Sendable {
 
     private func exclusion(of path: String) -> FolderKind? {
         if FolderPath.isSystem(path) || ownPaths.contains(where: { FolderPath.overlap($0, path) }) { return .system }
-        if sharedPaths.contains(where: { Files.isWithin(path, $0) }) { return .shared }
+        return sharedPaths.contains { Files.isWithin(path, $0) } || isOnNetwork(path) ? .shared : nil
+    }
+
+    private func isOnNetwork(_ path: String) -> Bool {
         let mount = mounts.reversed().filter { Files.isWithin(path, $0.point) }.max {
             $0.point.utf8.count < $1.point.utf8.count
         }
-        return Self.networkTypes.contains(mount?.type ?? "") ? .shared : nil
+        return Self.networkTypes.contains(mount?.type ?? "")
     }
 
     private func leavesItsFolder(_ path: String, for real: String) -> Bool {

@@ -1,4 +1,5 @@
 import Engine
+import Glibc
 import Model
 import Platform
 
@@ -81,19 +82,44 @@ struct FolderStep: Sendable {
         return Files.exists(aside) ? "\(path) had content already, which is set aside as \(aside)" : nil
     }
 
-    /// Makes the collected data the folder's content.
+    /// Whether the content that a restore has replaced still exists. If it has replaced nothing, an empty directory stands for that.
+    func prepareUndo(of restore: ClusterVolume.Restore) async throws -> Bool {
+        let (folder, entry) = (try await folder, folders.store[path])
+        let previous = folder.asidePath(at: restore.time)
+        guard entry?.arrivedBy == restore.operationID, entry?.wasEmpty == true, kind == .directory, folder.kind != nil
+        else {
+            return Files.exists(previous)
+        }
+        try Files.createDirectories(previous)
+        for program in ["chown", "chmod"] {
+            try await Program(program, package: "coreutils").run(
+                "--reference=\(folder.path)", "--", previous, loop: folders.loop)
+        }
+        return true
+    }
+
+    /// Makes the collected data the folder's content. An undo takes the content that its restore has set aside.
     func install() async throws {
         if !hasArrived {
             try check(try await folder)
             try await folders.hold(path, as: kind, by: operation.id)
             try await setAside(as: .replaced)
+            let wasEmpty = !Files.exists(try await folder.asidePath(at: operation.createdAt))
             await folders.store.change { entries in
                 entries[path] = FolderStore.Entry(kind)
+                entries[path]?.wasEmpty = wasEmpty ? true : nil
                 entries[path]?.hold = operation.id
                 entries[path]?.arrivedBy = operation.id
             }
         }
-        try await folder.install(from: operation.id, isFile: kind == .file)
+        if case .undo(let restores) = operation.kind, let restore = restores[path] {
+            let previous = try await folder.asidePath(at: restore.time)
+            try await folder.install(previous)
+            rmdir(previous)
+            await folders.store.change { $0[previous] = nil }
+        } else {
+            try await folder.install(from: operation.id, isFile: kind == .file)
+        }
         // The tasks may start before this node hears that the operation is done.
         await folders.store.change { $0[path]?.hold = nil }
     }

@@ -60,7 +60,11 @@ struct HostFolder: Sendable {
 
     /// Makes the collected data the folder's content. It never replaces a file.
     func install(from operationID: String, isFile: Bool) async throws {
-        let data = incoming(for: operationID) + (isFile ? "/\(Self.fileEntry)" : "")
+        try await install(incoming(for: operationID) + (isFile ? "/\(Self.fileEntry)" : ""))
+    }
+
+    /// Makes a directory or file on the same file system the folder's content. A mount point leaves that directory behind, empty.
+    func install(_ data: String) async throws {
         guard Files.exists(data) else { return }
         if kind == .mountPoint { return try await FolderContent(of: data, loop: loop).move(to: path) }
         // Fails unless the directory is empty.

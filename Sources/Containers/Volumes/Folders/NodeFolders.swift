@@ -50,6 +50,8 @@ struct NodeFolders: Sendable {
         let paths = Set(orders.used).union(orders.probes.keys).union(known.keys).sorted()
         guard !paths.isEmpty else { return FolderReport() }
         let sights = try await inspecting { inspector in paths.map(inspector.look) }
+        let system = zip(paths, sights).filter { $0.1?.kind == .system }.map(\.0)
+        let directories = system.isEmpty ? [] : try await inspecting { system.filter($0.mayHoldData) }
         let all = await containers.list()
         var report = FolderReport()
         var changes: [(path: String, entry: FolderStore.Entry?)] = []
@@ -67,6 +69,7 @@ struct NodeFolders: Sendable {
             guard let entry, isKept || hasContent && orders.probes[path] != nil else { continue }
             var folder = NodeVolume(folder: path, entry.kind)
             folder.setAside = entry.setAside
+            folder.isSystemDirectory = directories.contains(path) ? true : nil
             let others = users.filter { $0.isStandalone && $0.isAlive }.map(\.name).sorted()
             folder.containers = others.isEmpty ? nil : Array(others.prefix(Self.namedContainers))
             report.folders.append(folder)

@@ -53,6 +53,8 @@ struct OperationStep: Sendable {
             let kept = try await recovery.keptFolders(snapshots)
             memory.keptFolders.withLock { $0 = kept.isEmpty ? nil : kept }
         case (.finishing, .conversion(let options)): try await conversion.run(options)
+        case (.copying, .undo(let restores)): try await UndoStep(restores, operation, parts).prepare()
+        case (.finishing, .undo(let restores)): try await UndoStep(restores, operation, parts).exchange()
         case (.copying, _): try await copyWhileTasksRun()
         case (.finishing, .restore(let snapshotID)): try await restore(snapshotID)
         case (.finishing, _): try await takeOver()

@@ -40,8 +40,8 @@ export function backupsView() {
           { title: 'Size', width: 7, class: 'number', cell: (backup) => bytes(backup.Size) },
           {
             title: 'Notes', class: 'minor wrap',
-            cell: ({ Only, Failures, LeftOut = [] }) =>
-              [...(Only ? [`only ${Only}`] : []), ...Failures, ...LeftOut].join('; '),
+            cell: ({ Pin, Only, Failures, LeftOut = [] }) =>
+              [Pin && `pinned as ${Pin}`, Only && `only ${Only}`, ...Failures, ...LeftOut].filter(Boolean).join('; '),
           },
         ],
       }),

@@ -25,14 +25,14 @@ enum DrillRules {
         return try stacks.map { stack in
             if let open = snapshot.drills.first(where: { $0.stack == stack && $0.keptName == nil && $0.outcome == nil })
             {
-                guard request.backupID == nil || request.backupID == open.backupID else {
+                guard request.backupID == nil || backup.id == open.backupID else {
                     throw Refusal(
                         .invalid, "another drill of \(stack) is under way. Wait for it, or end it with --cancel")
                 }
                 return open
             }
             var drill = Drill(id: newID(), of: stack, at: transaction.now)
-            drill.backupID = request.backupID
+            drill.backupID = request.backupID == nil ? nil : backup.id
             try transaction.put(drill)
             return drill
         }
@@ -58,7 +58,7 @@ enum DrillRules {
         else { throw Refusal(.invalid, "a stack \(name) exists already. Choose another name") }
         var drill = Drill(id: id, of: stack, at: transaction.now)
         drill.keptName = name
-        drill.backupID = request.backupID
+        drill.backupID = try request.backupID.map { try snapshot.completeBackup($0).id }
         // The planner would find the same obstacles a moment later.
         var trial = transaction
         _ = try StackCopy.write(for: drill, in: &trial, features: features)

@@ -21,12 +21,12 @@ extension Snapshot {
         Set(all(Service.self) { $0.spec.drillID == nil }.compactMap(\.spec.stack)).sorted()
     }
 
-    /// The complete backup with this ID, or the newest one.
+    /// The complete backup with this ID or pinned name, or the newest one.
     ///
     /// - Parameter stack: the newest one is not a backup of another stack than this.
     package func completeBackup(_ id: String?, for stack: String? = nil) throws(Refusal) -> ClusterBackup {
         _ = try backupRepository(.volumes)
-        let done = backups.filter { $0.phase == .done && $0.id == id ?? $0.id }
+        let done = backups.filter { $0.phase == .done && $0.isCalled(id ?? $0.id) }
         if let backup = done.last(where: { stack == nil || $0.stack ?? stack == stack }) ?? done.last { return backup }
         guard let id else { throw Refusal(.invalid, "there is no backup yet. Run 'clusterctl backup run'") }
         throw Refusal(.notFound, "there is no complete backup \(id.prefix(40)). 'clusterctl backup ls' lists them")

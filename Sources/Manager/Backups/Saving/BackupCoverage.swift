@@ -34,7 +34,8 @@ package enum BackupCoverage: Equatable {
     /// A label excludes the data, or no label chooses it under `--volumes labelled`.
     case excluded
     case leftOut(Reason)
-    /// Neither saved nor named: a socket, a folder or share in which no service keeps data, a volume that is set aside or not created yet.
+    /// Not saved: a socket, a folder or share in which no service keeps data, a volume that is set aside or not created yet. Also the
+    /// system's directories and shared ones, which `UnsavedData` names.
     case noData
 }
 

@@ -80,10 +80,11 @@ public actor BackupLoop {
         }
         progress = BackupProgress(backup)
         defer { subjects = [:] }
+        let isRepair = snapshot.backupConfiguration?.repair != nil
         do { try await save(backup) } catch {
             try Task.checkCancellation()
             log.error("a backup has failed", ["backup": backup.id, "error": "\(error)"])
-            if error.isDamagedBackup { try await write { try $0.noteRepair(.needsIndex) } }
+            if error.isDamagedBackup { try await write { try $0.noteDamage("\(error)", during: backup) } }
             return try await change(backup) { ($0.phase, $0.failures) = (.failed, [.init("\(error)")]) }
         }
         let failures = store.snapshot.get(ClusterBackup.self, backup.id)?.failures ?? []
@@ -94,6 +95,9 @@ public actor BackupLoop {
         subjects = [:]
         do { try await upkeep.removeOld(after: backup) } catch {
             try Task.checkCancellation()
+            if error.isDamagedBackup {
+                try await write { try $0.noteDamage("\(error)", inRemovalAfter: backup, wasRepair: isRepair) }
+            }
             try await change(backup) { $0.removalError = "\(error)" }
         }
     }
@@ -326,7 +330,7 @@ public actor BackupLoop {
             }
         } catch {
             progress.fail(planned, "\(error)")
-            if error.isDamagedBackup { try? await write { try $0.noteRepair(.needsIndex) } }
+            if error.isDamagedBackup { try? await write { try $0.noteDamage("\(error)", during: progress.backup) } }
         }
     }
 

@@ -35,7 +35,8 @@ package struct BackupOverview {
             return entry
         }
         if timetable != nil {
-            listing.warnings = failures(in: backups) + Self.shortened(BackupSelection.warnings(in: snapshot))
+            let leftOut = BackupSelection.warnings(in: snapshot) + UnsavedData.warnings(in: snapshot)
+            listing.warnings = failures(in: backups) + Self.shortened(leftOut)
             if let id = backups.last(where: { $0.phase == .done })?.foreignBackupID {
                 listing.warnings.append(
                     "another cluster has written the backup \(id) to the target, and 'backup recover' takes the newest backup of "
@@ -136,8 +137,14 @@ package struct BackupOverview {
         let rows = snapshot.all(VolumeBackup.self, where: snapshot.isListed).sorted { $0.createdAt < $1.createdAt }
         let parts: [any BackupPart] = rows + snapshot.backups.filter { $0.phase == .done }
         return damages.compactMap { damage in
-            guard let newest = parts.last(where: { $0.subject == damage.subject }), snapshot.damage(to: newest) != nil
+            guard let newest = parts.last(where: { [$0.subject, BackupDamage.wholeTarget].contains(damage.subject) }),
+                snapshot.damage(to: newest) != nil
             else { return nil }
+            guard damage.subject != BackupDamage.wholeTarget else {
+                guard damage.foundAt > newest.reading?.time ?? newest.createdAt else { return nil }
+                return
+                    "all backups are suspect: \(damage.message). 'clusterctl backup run' repairs the target if it can"
+            }
             return
                 "the backup of \(damage.subject) cannot be restored: \(damage.message). 'clusterctl backup run' repairs "
                 + "the target if it can"

@@ -164,7 +164,8 @@ struct BackupProgress {
     func leftOut(_ selection: BackupSelection) -> [String] {
         let large = tooLarge.compactMap { selection.snapshot.get(ClusterVolume.self, $0) }
             .filter { selection.coverage(of: $0) != .noData }.map { selection.message(for: $0, .largeFolder) }
-        return Set(large + (backup.isWhole ? selection.leftOut : [])).sorted()
+        let unsaved = backup.volumeID == nil ? UnsavedData(selection: selection, stack: backup.stack).messages : []
+        return Set(large + unsaved + (backup.isWhole ? selection.leftOut : [])).sorted()
     }
 }
 

@@ -16,7 +16,7 @@ struct BackupRetention {
     let volumes: [StoredSnapshot]
     let now: Timestamp
 
-    /// The backups that are no longer kept, and those that the target has lost. The failures since the last success stay for `status`.
+    /// The backups that are no longer kept, and those that the target has lost, unless they are pinned. The failures since the last success stay for `status`.
     var expired: [ClusterBackup] {
         let (all, stored) = (snapshot.backups, Set(cluster.filter { $0.has(BackupTag.state) }.compactMap(\.backupID)))
         let done = all.filter { $0.phase == .done && stored.contains($0.id) }
@@ -33,7 +33,7 @@ struct BackupRetention {
         }
         return all.filter { backup in
             switch backup.phase {
-            case .done: !kept.contains(backup.id) && !attempts.contains(backup)
+            case .done: backup.pin == nil && !kept.contains(backup.id) && !attempts.contains(backup)
             case .failed: backup.createdAt < lastWhole?.createdAt ?? .zero && !attempts.contains(backup)
             case .running, .expired: false
             }
@@ -88,10 +88,11 @@ struct BackupRetention {
     static func kept(of backups: [ClusterBackup], by settings: BackupSettings, for stack: String? = nil) -> Set<String>
     {
         var kept = Set(backups.suffix(1).map(\.id))
+        let counts = settings.retention(for: stack)
         for period in BackupSettings.Period.allCases {
             var seen = Set<Int64>()
             for (place, backup) in backups.enumerated().reversed()
-            where seen.count < settings.count(of: period, for: stack) {
+            where seen.count < counts[period.rawValue] ?? 0 {
                 let (seconds, days) = (backup.createdAt.seconds, backup.createdAt.seconds / 86_400)
                 let date = CivilDate(daysSince1970: days)
                 let number: Int64 =

@@ -21,6 +21,9 @@ struct BackupRoutes: VolumeRecordRoutes {
         leader.post("/cluster/backups", own) { try await Self($0, $1).begin() }
         leader.post("/cluster/backups/update", .admin(.cluster, .all)) { try await Self($0, $1).update() }
         leader.post("/cluster/backups/{id}/verify", all) { try await Self($0, $1).verifyState() }
+        leader.post("/cluster/backups/{id}/pin", all) { try await Self($0, $1).pin(as: $1.query["name"] ?? "") }
+        leader.delete("/cluster/backups/{id}/pin", all) { try await Self($0, $1).pin(as: nil) }
+        leader.post("/cluster/volume-backups/undo", own) { try await Self($0, $1).undo() }
         leader.get("/cluster/volume-backups", .read(.volume, .byLabels)) { try Self($0, $1).listVolumes() }
         leader.post("/cluster/volume-backups/{id}/verify", own) { try await Self($0, $1).verifyVolume() }
         leader.post("/cluster/volume-backups/{id}/restore", .write(.volume, .byLabels, reach: .never)) {
@@ -72,12 +75,7 @@ struct BackupRoutes: VolumeRecordRoutes {
 
     private var scope: BackupScope { BackupScope(stack: request.query["stack"], service: request.query["service"]) }
 
-    private func backup(_ id: String) throws(Refusal) -> ClusterBackup {
-        guard let backup = api.snapshot.get(ClusterBackup.self, id), backup.phase == .done else {
-            throw Refusal(.notFound, "there is no complete backup \(id.prefix(40)). 'clusterctl backup ls' lists them")
-        }
-        return backup
-    }
+    private func backup(_ id: String) throws(Refusal) -> ClusterBackup { try api.snapshot.completeBackup(id) }
 
     private func begin() async throws -> HTTPResponse {
         let backup = try await api.update { transaction in
@@ -101,9 +99,50 @@ struct BackupRoutes: VolumeRecordRoutes {
                 throw Refusal(
                     .invalid, "give a volume or a stack with data that backups save. 'clusterctl data' lists it")
             }
-            return try BackupLoop.begin(in: &transaction, volumeID: record?.id, stack: stack)
+            let backup = try BackupLoop.begin(in: &transaction, volumeID: record?.id, stack: stack)
+            guard let name = request.query["pin"] else { return backup }
+            try checkLevel(for: "pinned backups")
+            guard rules.view.policy?.allows(.write, .volume) != false else {
+                throw Refusal(.forbidden, "Permission denied: pinning a backup needs write permission on all volumes")
+            }
+            return try transaction.pin(backup, as: name)
         }
         return try .json(BackupListing.Entry(backup, saved: []), status: .created)
+    }
+
+    /// - Parameter name: nil removes the pin.
+    private func pin(as name: String?) async throws -> HTTPResponse {
+        try checkLevel(for: "pinned backups")
+        let backup = try await api.update { transaction in
+            try transaction.pin(try transaction.snapshot.completeBackup(try request.capture("id")), as: name)
+        }
+        return try .json(BackupListing.Entry(backup, saved: []))
+    }
+
+    private func checkLevel(for feature: String) throws(HTTPError) {
+        guard !api.proposer.reaches(level: CommandLevel.pinsAndUndo) else { return }
+        throw HTTPError(.notImplemented, "not all managers support \(feature) yet. Upgrade all managers first")
+    }
+
+    /// Undoes the last restore of the query's `volume`, `stack` or `service`, or the last one of all.
+    private func undo() async throws -> HTTPResponse {
+        try checkLevel(for: "undoing a restore")
+        let body = try await request.decode(OperationRequest.self)
+        let plan = try await api.update { transaction in
+            let rules = OperationRules(view: try AccessView(transaction.snapshot, for: request), now: transaction.now)
+            let record = try request.query["volume"].map {
+                try rules.record(named: $0, on: request.query["node"], for: .write)
+            }
+            let plan = try UndoPlan(record, scope, rules)
+            if let planned = request.query["restoredAt"], planned != "\(plan.restoredAt.seconds)" {
+                throw HTTPError(.conflict, "another restore has ended meanwhile. Run the command again")
+            }
+            for operation in plan.operations where body.isPlan != true { try transaction.put(operation) }
+            return plan
+        }
+        var response = try HTTPResponse.json(plan.summaries(await api.volumeOverview()))
+        response.headers[RouteRights.auditedObjectHeader] = audited(plan.operations, isPlan: body.isPlan == true)
+        return response
     }
 
     private func update() async throws -> HTTPResponse {
@@ -135,14 +174,12 @@ struct BackupRoutes: VolumeRecordRoutes {
             throw Refusal(.invalid, "give the path of a file, without '..'")
         }
         // A backup has a single file as the only entry of a folder.
-        let file = try await loop().storage.file(
-            backup.volume.folderKind == .file ? "file" : path, in: backup.id,
-            of: try api.snapshot.backupRepository(.volumes))
-        let body = HTTPBody.stream(length: file.length) { [api] writer in
-            do { try await file.copy(to: writer) } catch let error where error.isDamagedBackup {
-                try await api.update { try $0.noteReading(of: VolumeBackup.self, backup.id, damage: "\(error)") }
-                throw error
-            }
+        let (name, verifier) = (backup.volume.folderKind == .file ? "file" : path, try loop().verifier)
+        let file = try await verifier.notingDamage(to: backup) {
+            try await verifier.storage.file(name, in: backup.id, of: try api.snapshot.backupRepository(.volumes))
+        }
+        let body = HTTPBody.stream(length: file.length) { writer in
+            try await verifier.notingDamage(to: backup) { try await file.copy(to: writer) }
         }
         var headers: HTTPHeaders = ["Content-Type": "application/octet-stream"]
         headers[RouteRights.auditedObjectHeader] = PercentCoding.encodePath("\(backup.volume.name)/\(path)")
@@ -187,11 +224,15 @@ struct BackupRoutes: VolumeRecordRoutes {
             return plan
         }
         var response = try HTTPResponse.json(plan.summaries(await api.volumeOverview()))
-        let places = plan.operations.map {
+        response.headers[RouteRights.auditedObjectHeader] = audited(plan.operations, isPlan: body.isPlan == true)
+        return response
+    }
+
+    /// The volumes and their nodes, for the audit log.
+    private func audited(_ operations: [VolumeOperation], isPlan: Bool) -> String {
+        let places = operations.map {
             "\($0.volumes.map { PercentCoding.encodePath($0.name) }.joined(separator: ", ")) on \(api.snapshot.hostname(of: $0.targetID))"
         }
-        response.headers[RouteRights.auditedObjectHeader] =
-            (body.isPlan == true ? "plan for " : "") + places.joined(separator: "; ").prefix(Self.auditedCharacters)
-        return response
+        return (isPlan ? "plan for " : "") + places.joined(separator: "; ").prefix(Self.auditedCharacters)
     }
 }

@@ -8,6 +8,9 @@ extension BackupSettings {
     private static let keptCounts = 0...1_000
     private static let stackPlans = 200
     private static let shortestInterval: Duration = .seconds(900)
+    /// By default, a frequent schedule keeps all backups of so many hours, and one of each hour for so many days.
+    private static let hoursOfAllBackups = 4
+    private static let daysOfHourlyBackups = 2
 
     /// As the API shows them.
     var shown: BackupSettings {
@@ -15,8 +18,29 @@ extension BackupSettings {
         (settings.target, settings.passphrase) = (BackupTarget(url: target?.url), nil)
         settings.target?.bandwidth = target?.bandwidth
         (settings.schedule, settings.timeZone) = (schedule ?? Self.defaultSchedule, timeZone ?? "UTC")
-        settings.keep = Dictionary(uniqueKeysWithValues: Period.allCases.map { ($0.rawValue, count(of: $0)) })
+        let own = retention(for: nil)
+        settings.keep = own
+        for (stack, plan) in stacks ?? [:] {
+            let different = retention(for: stack).filter { plan.keep?[$0.key] != nil || own[$0.key] != $0.value }
+            settings.stacks?[stack]?.keep = different.isEmpty ? nil : different
+        }
         return settings
+    }
+
+    /// How many periods keep a backup of the cluster or of a stack, by the name of each `Period`. Where the user has set no count, it
+    /// follows the schedule.
+    func retention(for stack: String?) -> [String: Int] {
+        let plan = stack.flatMap { stacks?[$0] }
+        var counts = Dictionary(uniqueKeysWithValues: Period.allCases.map { ($0.rawValue, $0.defaultCount) })
+        for text in [schedule, plan?.schedule].compactMap(\.self) {
+            guard let (hours, runs) = (try? JobSchedule(text))?.frequency, hours * runs > 1 else { continue }
+            let frequent = [
+                Period.last.rawValue: runs > 1 ? runs * Self.hoursOfAllBackups : 0,
+                Period.hourly.rawValue: hours * Self.daysOfHourlyBackups,
+            ]
+            counts.merge(frequent, uniquingKeysWith: max)
+        }
+        return counts.merging(keep ?? [:]) { $1 }.merging(plan?.keep ?? [:]) { $1 }
     }
 
     /// The settings with the members that `changes` has. The credentials of one target are never sent to another.

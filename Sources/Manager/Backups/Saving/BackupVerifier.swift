@@ -12,7 +12,7 @@ struct BackupVerifier: Sendable {
     let proposer: any Proposer
     let clock: any TimeSource
 
-    /// Reads the state and the images.
+    /// Reads the state, the images and the sources of stacks.
     func verifyState(of backup: ClusterBackup) async throws {
         let repository = try store.snapshot.backupRepository(.cluster)
         try await recording(backup) {
@@ -20,7 +20,8 @@ struct BackupVerifier: Sendable {
             guard let state = stored.last(where: { $0.has(BackupTag.state) }) else {
                 throw Refusal(.notFound, "\(repository.url) no longer has the backup \(backup.id)")
             }
-            for snapshot in [state] + stored.filter({ $0.has(BackupTag.images) }).suffix(1) {
+            let others = [BackupTag.images, BackupTag.sources].compactMap { tag in stored.last { $0.has(tag) } }
+            for snapshot in [state] + others {
                 try await storage.verify(snapshot.id, in: repository)
             }
             if let lost = backup.volumeBackups.first(where: { !store.snapshot.has(VolumeBackup.self, $0) }) {
@@ -33,6 +34,16 @@ struct BackupVerifier: Sendable {
         let repository = try store.snapshot.backupRepository(.volumes)
         try await recording(backup) {
             try await storage.verify(backup.id, in: repository)
+        }
+    }
+
+    /// Reads some files of a part, and records damage that this finds. Success says nothing about its other files.
+    func notingDamage<Part: BackupPart, Value>(to part: Part, _ read: () async throws -> Value) async throws -> Value {
+        do { return try await read() } catch let error where error.isDamagedBackup {
+            try await store.update(through: proposer, at: clock.wall) { [id = part.id] in
+                try $0.noteReading(of: Part.self, id, damage: "\(error)")
+            }
+            throw error
         }
     }
 

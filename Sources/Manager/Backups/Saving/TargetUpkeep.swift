@@ -1,3 +1,5 @@
+import DockerAPI
+import HTTP
 import Model
 import Planning
 import Platform
@@ -58,6 +60,15 @@ struct TargetUpkeep: Sendable {
         guard try store.snapshot.backupRepository(.cluster) == cluster else { return }
         let ownership = TargetOwnership(store.snapshot, stored: stored.cluster)
         try ownership.check()
+        // An unreadable snapshot would count as lost, and the rest of its backup would be removed.
+        for (repository, all) in [(cluster, stored.cluster), (volumes, stored.volumes)] {
+            guard let id = all.first(where: { $0.has(BackupTag.unreadable) })?.id else { continue }
+            throw HTTPError(
+                .internalServerError,
+                "\(repository.url) is damaged: the snapshot \(id) cannot be read. \(StoredSnapshot.adviceOnUnreadable)",
+                reason: ErrorReason.damagedBackup)
+        }
+        try await write { try $0.noteLostSnapshots(cluster: stored.cluster, volumes: stored.volumes) }
         let retention = {
             BackupRetention(snapshot: store.snapshot, cluster: stored.cluster, volumes: stored.volumes, now: clock.wall)
         }

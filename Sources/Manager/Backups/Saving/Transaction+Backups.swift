@@ -28,6 +28,43 @@ extension Transaction {
         try put(row)
     }
 
+    /// Records damage that restic has found while it wrote a backup. Any earlier backup may share it.
+    mutating func noteDamage(_ message: String, during backup: ClusterBackup) throws {
+        try note(BackupDamage(to: BackupDamage.wholeTarget, foundAt: backup.createdAt, message: message))
+    }
+
+    /// Records damage that the removal of old backups has found. A damaged backup blocks each removal until it expires, so only the
+    /// first report counts. Otherwise every later backup would be suspect, and would start another repair.
+    ///
+    /// - Parameter wasRepair: whether the backup was read back. The damage is then in earlier ones.
+    mutating func noteDamage(_ message: String, inRemovalAfter backup: ClusterBackup, wasRepair: Bool) throws {
+        // restic names another blob each time.
+        let withoutIDs = { (text: String) in text.filter { !$0.isHexDigit } }
+        let previous = snapshot.backups.last { $0.id != backup.id && $0.phase != .failed }?.removalError
+        guard previous.map(withoutIDs) != withoutIDs(message) else { return }
+        try note(
+            BackupDamage(to: BackupDamage.wholeTarget, foundAt: wasRepair ? backup.createdAt : now, message: message),
+            needsRepair: !wasRepair)
+    }
+
+    /// Marks the backups as damaged of which the target has lost a snapshot.
+    mutating func noteLostSnapshots(cluster: [StoredSnapshot], volumes: [StoredSnapshot]) throws {
+        let states = Set(cluster.filter { $0.has(BackupTag.state) }.compactMap(\.backupID))
+        let stored = Set(volumes.map(\.id))
+        for var backup in snapshot.backups where backup.phase == .done {
+            let rows = backup.volumeBackups.filter { !stored.contains($0) }.compactMap { get(VolumeBackup.self, $0) }
+            let subjects =
+                rows.filter { $0.backupID == backup.id }.map(\.subject)
+                + (states.contains(backup.id) ? [] : [ClusterBackup.subject])
+            guard let first = subjects.first, !backup.failures.contains(where: { $0.isLost == true }) else { continue }
+            let more = subjects.count > 1 ? " and \(subjects.count - 1) more" : ""
+            var failure = ClusterBackup.Failure("\(first)\(more): the target has lost the snapshot")
+            failure.isLost = true
+            backup.failures.append(failure)
+            try put(backup)
+        }
+    }
+
     /// Only the newest backup lists its images, because no other list is read.
     mutating func note(_ images: [BackupImage], of backup: ClusterBackup) throws {
         for var other in snapshot.backups.reversed() where other.id == backup.id || other.images != nil {

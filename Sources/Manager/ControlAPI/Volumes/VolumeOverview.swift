@@ -162,7 +162,7 @@ package struct VolumeOverview {
             case .move: "moving to \(target)"
             case .promotion: "promoting \(target)"
             case .conversion: "converting"
-            case .restore, .recovery: "restoring"
+            case .restore, .recovery, .undo: "restoring"
             }
         }
         if record.awaitedBackup != nil { return "to be restored" }

@@ -25,6 +25,7 @@ enum DumpPlanner {
         for var load in operation.loads ?? [] {
             guard var record = draft.snapshot.volume(load.volume, on: operation.targetID) else { continue }
             if let error = operation.error { load.block(because: "its restore has failed: \(error). Fix the cause") }
+            load.restoredAt = operation.createdAt
             record.loads = (record.loads ?? []) + [load]
             draft.put(volume: record)
         }

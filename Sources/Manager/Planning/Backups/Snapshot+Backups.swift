@@ -34,15 +34,14 @@ extension Snapshot {
     }
 
     /// What the gateway lets a node do; nil if nothing. A node with volumes may remove its stale locks at any time.
-    ///
-    /// - Returns: with `isOrdered` while a backup runs, or the node is fetching one.
-    public func backupAccess(of nodeID: String) -> (repository: BackupRepository, isOrdered: Bool)? {
+    public func backupAccess(of nodeID: String) -> (repository: BackupRepository, access: BackupAccess)? {
         let hasVolumes = !volumes(onNode: nodeID).isEmpty
         let isRestoring = operations.contains { $0.fetchesBackup(on: nodeID) }
         guard hasVolumes || isRestoring, has(Node.self, nodeID), let repository = try? backupRepository(.volumes) else {
             return nil
         }
-        return (repository, isRestoring || contains(ClusterBackup.self) { $0.phase == .running })
+        if isRestoring { return (repository, .restore) }
+        return (repository, contains(ClusterBackup.self) { $0.phase == .running } ? .backup : .locks)
     }
 
     /// Oldest first.

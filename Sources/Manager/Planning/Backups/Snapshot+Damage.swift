@@ -30,7 +30,8 @@ extension Snapshot {
     /// Nil if nothing speaks against restoring the part.
     package func damage(to part: some BackupPart) -> BackupDamage.Extent? {
         if part.reading?.isDamaged == true { return .damaged }
-        let found = backupConfiguration?.damages?.first { $0.subject == part.subject }?.foundAt
+        let subjects = [part.subject, BackupDamage.wholeTarget]
+        let found = backupConfiguration?.damages?.filter { subjects.contains($0.subject) }.map(\.foundAt).max()
         return found.flatMap { $0 > part.reading?.time ?? part.createdAt ? .suspect : nil }
     }
 
@@ -56,10 +57,15 @@ extension Transaction {
         guard damage == nil || !isKnown else { return }
         part.reading = .init(at: now, isDamaged: damage != nil)
         try put(part)
-        guard let damage, var configuration = snapshot.backupConfiguration else { return }
-        let others = (configuration.damages ?? []).filter { $0.subject != part.subject }.suffix(Self.damageLimit)
-        configuration.damages = others + [BackupDamage(to: part.subject, foundAt: now, message: damage)]
-        configuration.repair = .needsIndex
+        if let damage { try note(BackupDamage(to: part.subject, foundAt: now, message: damage)) }
+    }
+
+    /// Puts the earlier backups of the damage's subject in doubt.
+    package mutating func note(_ damage: BackupDamage, needsRepair: Bool = true) throws {
+        guard var configuration = snapshot.backupConfiguration else { return }
+        let others = (configuration.damages ?? []).filter { $0.subject != damage.subject }.suffix(Self.damageLimit)
+        configuration.damages = others + [damage]
+        if needsRepair { configuration.repair = .needsIndex }
         try put(configuration)
     }
 

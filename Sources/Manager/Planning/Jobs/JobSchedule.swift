@@ -95,6 +95,9 @@ package struct JobSchedule: Equatable {
         return values
     }
 
+    /// On a day on which it runs: the number of hours with a run, and the number of runs in each of them.
+    package var frequency: (hours: Int, runsPerHour: Int) { (hours.count, minutes.count) }
+
     /// The first due instant after another one; nil if none comes.
     package func next(after instant: Timestamp) -> Timestamp? {
         var at = (Timestamp.floorDivide(instant.seconds, 60) + 1) * 60

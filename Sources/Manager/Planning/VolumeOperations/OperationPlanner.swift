@@ -40,7 +40,7 @@ enum OperationPlanner {
         // `Failover` lets a promotion go on.
         case .promotion: return
         case .move: prepare(move: &operation, snapshot)
-        case .restore, .recovery, .conversion:
+        case .restore, .recovery, .conversion, .undo:
             if operation.phase == .waiting || operation.hasCopied && operation.isHeld != true { operation.advance() }
         }
         guard operation.phase == .stopping else { return }
@@ -119,16 +119,31 @@ enum OperationPlanner {
         }
     }
 
+    /// Records which restore can be undone. The previous content of a directory includes that of the directories inside it.
+    private static func noteRestore(_ operation: VolumeOperation, _ draft: inout Draft) {
+        let names = operation.volumes.map(\.name)
+        // Emptying a database's files belongs to the restore of its dump, so one command undoes both.
+        let load = draft.snapshot.volumesWithLoads.flatMap { $0.loads ?? [] }.first { $0.operationID == operation.id }
+        let restore = ClusterVolume.Restore(operationID: operation.id, time: load?.restoredAt ?? operation.createdAt)
+        for var record in names.compactMap({ draft.snapshot.volume($0, on: operation.targetID) }) {
+            let isInside = names.contains { $0 != record.volume.name && Files.isWithin(record.volume.name, $0) }
+            switch operation.kind {
+            case .recovery:
+                record.awaitedBackup = nil
+                record.lastRestore = isInside ? nil : restore
+            case .undo:
+                record.lastRestore = nil
+                // A pending dump must not be loaded over the data that has come back.
+                record.loads = nil
+            default: return
+            }
+            draft.put(volume: record)
+        }
+    }
+
     /// A round may be committed in part, so each write here is right with only those before it, and can be made again.
     private static func handOver(_ operation: VolumeOperation, _ draft: inout Draft) {
-        guard operation.sourceID != operation.targetID else {
-            for var record in operation.volumes.compactMap({ draft.snapshot.volume($0.name, on: operation.targetID) })
-            where record.awaitedBackup != nil && operation.course.origin == .backup {
-                record.awaitedBackup = nil
-                draft.put(volume: record)
-            }
-            return
-        }
+        guard operation.sourceID != operation.targetID else { return noteRestore(operation, &draft) }
         let group = VolumeGroup(of: operation, draft.snapshot)
         for lineage in operation.volumes.compactMap(\.lineage) {
             guard var copies = draft.snapshot.get(VolumeCopies.self, lineage) else { continue }

@@ -85,13 +85,24 @@ extension Snapshot {
     package func folderOrders(for nodeID: String) -> FolderOrders? {
         guard read(Node.self, nodeID, \.reportsFolders) == true else { return nil }
         let description = read(Node.self, nodeID, \.description)
-        let tasks = taskSet(onNode: nodeID).filter { !$0.status.state.isTerminal && $0.mayHaveFolder }
+        let tasks = taskSet(onNode: nodeID).filter { task in
+            !task.status.state.isTerminal
+                && (task.mayHaveFolder
+                    || task.spec.containerSpec?.mounts?.contains { $0.writableSystemPath != nil } == true)
+        }
+        // These bind no slot. Backups name the directories among them as left out.
+        let systemPaths = tasks.flatMap { task in
+            (task.spec.containerSpec?.mounts ?? []).compactMap(\.writableSystemPath).map {
+                (try? TaskPlaceholders(task, nodeID: nodeID, node: description).expand($0)) ?? $0
+            }
+        }
         // The node may have lost its list, or was upgraded while no task ran.
         let unconfirmed = volumes(onNode: nodeID).filter { $0.state != .present || $0.volume.folderKind == nil }
         let names = tasks.flatMap { $0.localVolumeNames(nodeID: nodeID, description) } + unconfirmed.map(\.volume.name)
         let probes = indexed(FolderProbe.self, by: VolumeIndex.node, nodeID).map { ($0.path, $0.createdAt) }
         let orders = FolderOrders(
-            used: Set(names.filter(NodeVolume.isFolder)).sorted(), probes: Dictionary(probes) { first, _ in first })
+            used: Set(names.filter(NodeVolume.isFolder) + systemPaths).sorted(),
+            probes: Dictionary(probes) { first, _ in first })
         return orders == FolderOrders() ? nil : orders
     }
 }

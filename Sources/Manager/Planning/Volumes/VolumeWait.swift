@@ -73,7 +73,7 @@ package enum VolumeWait {
             case .move: "it is moving to \(target)"
             case .promotion: "its copy on \(target) is being promoted"
             case .conversion: "it is being converted"
-            case .restore, .recovery: "it is being restored"
+            case .restore, .recovery, .undo: "it is being restored"
             }
         return TaskNote("\(prefix)\(list(operation.volumes.map(\.shortName))): \(reason)", .awaitsVolume)
     }

@@ -84,6 +84,8 @@ public struct BackupListing: Codable, Sendable, Equatable {
         public var damage: BackupDamage.Extent?
         /// The warnings of its volumes; nil for none.
         public var warnings: [String]?
+        /// See `ClusterBackup.pin`.
+        public var pin: String?
 
         public init(_ backup: ClusterBackup, saved: [VolumeBackup]) {
             (id, createdAt, phase, failures) = (
@@ -92,6 +94,8 @@ public struct BackupListing: Codable, Sendable, Equatable {
             (volumes, size) = (saved.count, saved.compactMap(\.volume.size).reduce(0, &+))
             leftOut = backup.leftOut
             only = backup.only
+            pin = backup.pin
+            damage = backup.failures.contains { $0.isLost == true } ? .damaged : nil
             let all = saved.compactMap { row in row.warning.map { "\(row.displayName) on \(row.hostname): \($0)" } }
             warnings = all.isEmpty ? nil : all
         }
@@ -109,6 +113,7 @@ public struct BackupListing: Codable, Sendable, Equatable {
             case leftOut = "LeftOut"
             case only = "Only"
             case damage = "Damage"
+            case pin = "Pin"
             case warnings = "Warnings"
         }
     }

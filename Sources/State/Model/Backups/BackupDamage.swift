@@ -28,7 +28,10 @@ public struct BackupDamage: Codable, Sendable, Equatable {
         }
     }
 
-    /// The volume with its node, or the state and the images.
+    /// The `subject` of damage that restic has reported without naming a snapshot. It puts all earlier backups in doubt.
+    public static let wholeTarget = "the target"
+
+    /// The volume with its node, the state and the images, or `wholeTarget`.
     public var subject: String
     public var foundAt: Timestamp
     public var message: String

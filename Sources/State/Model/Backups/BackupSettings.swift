@@ -6,6 +6,7 @@ public struct BackupSettings: Codable, Sendable, Equatable {
     public enum Period: String, Codable, Sendable, CaseIterable {
         case last, hourly, daily, weekly, monthly, yearly
 
+        /// The default for a daily schedule.
         public var defaultCount: Int { [.last: 3, .daily: 7, .weekly: 4, .monthly: 6][self] ?? 0 }
     }
 
@@ -54,7 +55,7 @@ public struct BackupSettings: Codable, Sendable, Equatable {
 
     public init() {}
 
-    /// The number of such periods that keep a backup of the cluster, or of a stack.
+    /// The number of such periods that keep a backup of the cluster, or of a stack, in settings that the API has returned.
     public func count(of period: Period, for stack: String? = nil) -> Int {
         stack.flatMap { stacks?[$0]?.keep?[period.rawValue] } ?? keep?[period.rawValue] ?? period.defaultCount
     }

@@ -20,6 +20,8 @@ public struct ClusterBackup: ClusterObject {
         /// The IDs of the records of the volumes that it concerns.
         public var volumeIDs: [String]
         public var message: String
+        /// True if the part was saved, and the target has lost it since.
+        public var isLost: Bool?
 
         public init(_ message: String, volumeIDs: [String] = []) {
             (self.message, self.volumeIDs) = (String(message.prefix(600)), volumeIDs)
@@ -51,6 +53,8 @@ public struct ClusterBackup: ClusterObject {
     public var stacks: [String]?
     /// The result of the last check of its state and images.
     public var reading: BackupDamage.Reading?
+    /// The name under which a user has pinned it. Retention removes no pinned backup. Needs `CommandLevel.pinsAndUndo`.
+    public var pin: String?
 
     public var name: String? { nil }
 
@@ -63,6 +67,9 @@ public struct ClusterBackup: ClusterObject {
     public var only: String? {
         stack.map { "the stack \($0)" } ?? volumeID?.cut(byte: "/").after.map { "the volume \($0)" }
     }
+
+    /// Whether users mean it by this ID or pinned name.
+    public func isCalled(_ reference: String) -> Bool { id == reference || pin == reference }
 
     /// The tag of all its snapshots.
     public var tag: String { BackupTag.backup + id }
@@ -198,6 +205,8 @@ public enum BackupTag {
     /// On the state: `ClusterBackup.only` follows the first, and `true` or `false` the second.
     public static let only = "only="
     public static let complete = "complete="
+    /// Not stored. It marks a snapshot in a listing that restic could not read.
+    public static let unreadable = "unreadable"
 
     /// A tag with a value. restic splits tags at commas and trims white space, so such bytes are percent-encoded.
     public static func make(_ prefix: String, _ value: String) -> String {
@@ -210,6 +219,10 @@ public enum BackupTag {
 
 /// A snapshot as `restic snapshots --json` lists it.
 public struct StoredSnapshot: Codable, Sendable, Equatable {
+    /// What a user can do about a snapshot with `BackupTag.unreadable`.
+    public static let adviceOnUnreadable =
+        "If that stays so, delete the file whose name begins with this ID from the directory 'snapshots' there"
+
     public var id: String
     public var time: Timestamp
     /// See `BackupRepository.clusterID`.

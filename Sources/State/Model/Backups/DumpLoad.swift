@@ -1,4 +1,4 @@
-import Platform
+public import Platform
 
 /// Keeps a database from serving after a restore until it has loaded its dump. It is stored on the record of a restored volume.
 public struct DumpLoad: Codable, Sendable, Equatable {
@@ -32,7 +32,9 @@ public struct DumpLoad: Codable, Sendable, Equatable {
     public var volume: String
     /// The container paths of the mounts that must be emptied first. Their content is set aside.
     public var files: [String]
-    /// The operation that is emptying them.
+    /// When the restore of the dump began.
+    public var restoredAt: Timestamp?
+    /// The operation that is emptying `files`.
     public var operationID: String?
     /// Why the database must not start, and what a user can do. Only another restore removes it.
     public var obstacle: String?
@@ -55,6 +57,7 @@ public struct DumpLoad: Codable, Sendable, Equatable {
         case slot = "Slot"
         case volume = "Volume"
         case files = "Files"
+        case restoredAt = "RestoredAt"
         case operationID = "OperationID"
         case obstacle = "Obstacle"
     }

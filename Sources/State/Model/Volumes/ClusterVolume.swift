@@ -32,6 +32,23 @@ public struct ClusterVolume: ClusterObject {
         }
     }
 
+    /// The restore of a backup in place. The node finds the replaced data by these values.
+    public struct Restore: Codable, Sendable, Equatable {
+        public var operationID: String
+        /// When it began. The operations of one command have the same time.
+        public var time: Timestamp
+
+        public init(operationID: String, time: Timestamp) {
+            self.operationID = operationID
+            self.time = time
+        }
+
+        enum CodingKeys: String, CodingKey {
+            case operationID = "OperationID"
+            case time = "Time"
+        }
+    }
+
     /// See `id(_:on:)`.
     public let id: String
     public var version = ObjectVersion()
@@ -56,6 +73,8 @@ public struct ClusterVolume: ClusterObject {
     public var uses: [Use]?
     /// Users' decisions about mounts that are going to get another source.
     public var replacements: [VolumeReplacement]?
+    /// The last restore, until it is undone.
+    public var lastRestore: Restore?
 
     public var name: String? { nil }
 
@@ -88,5 +107,6 @@ public struct ClusterVolume: ClusterObject {
         case loads = "Loads"
         case uses = "Uses"
         case replacements = "Replacements"
+        case lastRestore = "LastRestore"
     }
 }

@@ -12,6 +12,13 @@ public enum FolderPath {
     /// These are no data themselves, but their subfolders are.
     private static let systemFolders = ["/", "/etc", "/tmp"]
 
+    /// The system trees in which no container keeps lasting data. Many mount the last three without `:ro`, and only read them.
+    private static let treesWithoutData = [
+        "/run", "/var/run", "/proc", "/sys", "/dev", "/lib/modules", "/usr/lib/modules", "/usr/share/zoneinfo",
+    ]
+    /// Desktop systems mount disks here.
+    private static let removableMedia = "/run/media"
+
     /// The path without empty parts, `.` and `..`.
     public static func normalized(_ path: String) -> String {
         var parts: [Substring] = []
@@ -24,6 +31,11 @@ public enum FolderPath {
     /// Whether a normalized path is never data.
     public static func isSystem(_ path: String) -> Bool {
         systemFolders.contains(path) || systemTrees.contains { Files.isWithin(path, $0) }
+    }
+
+    /// Whether a container could keep lasting data in a directory at this normalized path, even if it belongs to the system.
+    public static func mayHoldData(_ path: String) -> Bool {
+        Files.isWithin(path, removableMedia) || !treesWithoutData.contains { Files.isWithin(path, $0) }
     }
 
     /// Whether two paths are equal, or one contains the other.
@@ -49,6 +61,13 @@ extension Mount {
 
     /// The same, but nil also if it is read-only.
     public var writableFolder: String? { readOnly == true ? nil : folder }
+
+    /// The normalized source of a writable bind mount that belongs to the system and could hold data; nil for other mounts.
+    public var writableSystemPath: String? {
+        guard type == .bind, readOnly != true, let source, NodeVolume.isFolder(source) else { return nil }
+        let path = FolderPath.normalized(source)
+        return FolderPath.isSystem(path) && FolderPath.mayHoldData(path) ? path : nil
+    }
 
     /// The folder that a volume with the option `o=bind` stands for; nil for other mounts.
     public var boundFolder: String? {

@@ -1,3 +1,5 @@
+public import Platform
+
 /// The body of the requests that begin a move, a promotion or the restore of a backup.
 public struct OperationRequest: Codable, Sendable, Equatable {
     /// The node that gets the volumes; nil lets the managers choose.
@@ -31,7 +33,7 @@ public struct OperationRequest: Codable, Sendable, Equatable {
 /// A `VolumeOperation` as the API shows it.
 public struct OperationSummary: Codable, Sendable, Equatable {
     public var id: String
-    /// `move`, `conversion`, `promotion`, `restore` for a snapshot, or `recovery` for a backup.
+    /// `move`, `conversion`, `promotion`, `restore` for a snapshot, `recovery` for a backup, or `undo`.
     public var kind: String
     public var volumes: [String]
     /// The slots that stop for it, such as `db.1`.
@@ -54,6 +56,8 @@ public struct OperationSummary: Codable, Sendable, Equatable {
     /// In the answer to the request for a recovery: the `ClusterBackup` that is restored, and the data that does not come from it.
     public var backupID: String?
     public var warnings: [String]?
+    /// For an undo: when its restore began.
+    public var restoredAt: Timestamp?
 
     public init(_ operation: VolumeOperation, source: String, target: String) {
         id = operation.id
@@ -62,6 +66,7 @@ public struct OperationSummary: Codable, Sendable, Equatable {
         volumes = operation.volumes.map(\.shortName)
         (self.source, self.target, targetID) = (source, target, operation.targetID)
         (phase, error) = (operation.phase, operation.error)
+        if case .undo(let restores) = operation.kind { restoredAt = restores.values.first?.time }
         let sizes = operation.volumes.compactMap(\.size)
         size = sizes.count == volumes.count ? sizes.reduce(0, &+) : nil
     }
@@ -83,6 +88,7 @@ public struct OperationSummary: Codable, Sendable, Equatable {
         case loads = "Loads"
         case backupID = "BackupID"
         case warnings = "Warnings"
+        case restoredAt = "RestoredAt"
     }
 }
 

@@ -43,6 +43,12 @@ extension VolumeOperation {
                 name: "conversion", origin: .snapshot, phasesWithTasks: [.waiting],
                 phasesWithoutTasks: [.stopping, .finishing], cancellablePhases: [.waiting, .stopping],
                 formerData: .moved)
+        case .undo:
+            // In `copying`, the node checks that it still has the previous data.
+            Course(
+                name: "undo", origin: .snapshot, phasesWithTasks: [.waiting, .copying],
+                phasesWithoutTasks: [.stopping, .finishing], cancellablePhases: [.waiting, .copying, .stopping],
+                formerData: .replaced)
         case .recovery:
             Course(
                 name: "recovery", origin: .backup, phasesWithTasks: [.waiting, .copying],

@@ -19,6 +19,9 @@ public struct VolumeOperation: ClusterObject {
         case recovery(backups: [String: String])
         /// The only volume gets the driver `martlet` on its own node. Needs `CommandLevel.stackBackups` and `DispatchLevel.dataGuard`.
         case conversion(options: [String: String])
+        /// The node brings back the data that a recovery has replaced, by the name of each volume. A directory inside another one has no
+        /// entry. Needs `CommandLevel.pinsAndUndo` and `DispatchLevel.undo`.
+        case undo(restores: [String: ClusterVolume.Restore])
     }
 
     /// The phases in their order. `Course` lists those of each kind.

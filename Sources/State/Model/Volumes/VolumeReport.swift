@@ -69,6 +69,8 @@ public struct NodeVolume: Codable, Sendable, Equatable {
     public var setAside: SetAside?
     /// For a folder of the node; nil until the node has reported it.
     public var folderKind: FolderKind?
+    /// For the kind `system`: true if it is a directory that could hold data, unlike a socket, a device or a single file.
+    public var isSystemDirectory: Bool?
 
     public init(name: String, mounting: String? = nil, owner: String? = nil, labels: [String: String]? = nil) {
         self.labels = labels
@@ -90,6 +92,7 @@ public struct NodeVolume: Codable, Sendable, Equatable {
         case isLost = "Lost"
         case setAside = "SetAside"
         case folderKind = "FolderKind"
+        case isSystemDirectory = "SystemDirectory"
     }
 
     /// The driver's name, or `folder`.

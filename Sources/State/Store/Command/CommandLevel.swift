@@ -103,6 +103,8 @@ public enum CommandLevel {
     public static let moves = 16
     /// `SlotHostname`.
     public static let hostnames = 16
+    /// Pinned backups, and operations that undo a restore.
+    public static let pinsAndUndo = 16
     /// `RejoinGrant`.
     public static let rejoinGrants = 16
     /// `DumpLoad`.

@@ -16,7 +16,8 @@ enum BackupArguments {
         .value("ssh-key", "FILE", "For SFTP: private key without a passphrase"),
         .value("known-hosts", "FILE", "For SFTP: the server's keys, as ssh-keyscan prints them"),
     ]
-    static let backup = Syntax.Option.value("backup", "ID", "The backup to use (default the newest)")
+    static let backup = Syntax.Option.value(
+        "backup", "ID", "The backup to use, by its ID or pinned name (default the newest)")
     static let scope: [Syntax.Option] = [
         .value("stack", "STACK", "All data of this stack"), .value("service", "SERVICE", "All data of this service"),
     ]

@@ -14,7 +14,7 @@ enum BackupConfigure: Command {
             .value("timezone", "ZONE", "Time zone of the schedule (default UTC)"),
             .repeated(
                 "keep", "PERIOD=N",
-                "Backups to keep: last, hourly, daily, weekly, monthly or yearly (default last=3, daily=7, weekly=4, monthly=6)"
+                "Backups to keep: last, hourly, daily, weekly, monthly or yearly (default last=3, daily=7, weekly=4, monthly=6, and more for a frequent schedule)"
             ),
             .value("volumes", "all|labelled", "labelled saves only volumes with martlet.backup=true (default all)"),
             .value("bandwidth", "SIZE", "The most bytes a second that each node sends, 0 for no limit"),
@@ -44,7 +44,7 @@ enum BackupConfigure: Command {
                 "clusterctl backup configure --target s3:https://s3.example.com/shop --credentials s3.env",
                 "Back up each night. It asks for a passphrase"),
             .init(
-                "clusterctl backup configure --stack shop --schedule '*/15 * * * *' --keep last=8,hourly=24",
+                "clusterctl backup configure --stack shop --schedule '*/15 * * * *'",
                 "Also save one stack every 15 minutes"),
         ])
 

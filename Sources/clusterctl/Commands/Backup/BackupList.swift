@@ -66,9 +66,10 @@ enum BackupList: Command {
                 backup.phase != .done
                 ? backup.phase.rawValue : backup.damage?.rawValue ?? (backup.isComplete ? "ok" : "incomplete")
             let counts = backup.phase == .done ? ["\(backup.volumes)", ByteSize.decimal(backup.size)] : ["", ""]
+            let notes = [backup.pin.map { "pinned as \($0)" }, backup.only.map { "only \($0)" }].compactMap(\.self)
             return Listing.Row(
                 cells: [backup.id, "\(Timestamp(seconds: backup.createdAt.seconds))", status] + counts
-                    + [backup.only.map { "only " + Terminal.harmless($0) } ?? ""],
+                    + [Terminal.harmless(notes.joined(separator: ", "))],
                 object: try HTTPJSON.decode(JSONValue.self, from: JSON.encode(backup)), id: backup.id)
         }
         let columns: KeyValuePairs = [

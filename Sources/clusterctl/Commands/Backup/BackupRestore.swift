@@ -55,7 +55,9 @@ enum BackupRestore: Command {
             return try await cancel(names, called: "the volume \(name)", in: session)
         }
         let backup = try await session.volumeBackup(named: name, arguments)
-        if let wanted = arguments.value("backup"), wanted != backup.backupID {
+        if let wanted = arguments.value("backup"), wanted != backup.backupID,
+            try await !session.backups().backups.contains(where: { $0.pin == wanted && $0.id == backup.backupID })
+        {
             session.console.warn(of: [
                 "the backup \(wanted) has not saved \(name). The earlier \(backup.backupID) is used"
             ])

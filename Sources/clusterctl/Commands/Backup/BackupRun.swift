@@ -12,6 +12,7 @@ enum BackupRun: Command {
         positionals: [.init("VOLUME", "Save only this volume and the others of its tasks", .optional)],
         options: [
             OperationWait.nodeOption, .value("stack", "STACK", "Save only the data of this stack"),
+            .value("pin", "NAME", "Keep the backup under this name until 'backup unpin'"),
             .flag("detach", short: "d", "Do not wait"),
         ],
         notes: [
@@ -20,10 +21,14 @@ enum BackupRun: Command {
         ])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
+        let pin: [(String, String?)] = arguments.values("pin").map { ("pin", $0) }
         var backup = try await session.engine.fetch(
             BackupListing.Entry.self, ["cluster", "backups"],
             query: arguments.nodeQuery + arguments.positionals.map { ("volume", $0) }
-                + arguments.values("stack").map { ("stack", $0) }, method: .post)
+                + arguments.values("stack").map { ("stack", $0) } + pin, method: .post)
+        guard backup.pin == arguments.value("pin") else {
+            throw Failure("the backup \(backup.id) has begun, but the managers cannot pin it. Upgrade them first")
+        }
         guard !arguments.flag("detach") else { return session.console.line(backup.id) }
         let progress = session.console.progress()
         defer { progress?.clear() }

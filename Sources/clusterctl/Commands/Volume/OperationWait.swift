@@ -91,6 +91,7 @@ extension OperationSummary {
         let state =
             switch phase {
             case .waiting: kind == "promotion" ? "waiting for the lease of \(source) to end" : "waiting for its turn"
+            case .copying where kind == "undo": "looking for the previous data"
             case .copying: "copying to \(target), \(bytes)"
             case .stopping: "stopping \(tasks)"
             case .finishing where kind == "conversion": "copying the files"
@@ -115,7 +116,9 @@ extension OperationSummary {
         case "promotion": "\(subject) promoted on \(target)"
         case "recovery":
             "\(subject) restored on \(target)"
-                + (source == target ? ". Its former data is set aside, or kept as a snapshot" : "")
+                + (source == target ? ". Its previous data is kept, and 'clusterctl backup undo' brings it back" : "")
+        case "undo":
+            "the restore of \(subject) on \(target) is undone. The restored data is set aside, or kept as a snapshot"
         default: "\(subject) is restored. Its state before that is kept as a snapshot"
         }
     }

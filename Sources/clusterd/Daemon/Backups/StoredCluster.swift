@@ -42,7 +42,8 @@ struct StoredCluster: Sendable {
         let states = stored.filter { $0.has(BackupTag.state) }
         let choices = states.suffix(20).map { "\n    \($0.backupID ?? "") of \(Timestamp(seconds: $0.time.seconds))" }
             .joined()
-        guard let chosen = states.last(where: { $0.backupID == request.backupID ?? $0.backupID }),
+        let wanted = await backupID(called: request.backupID, among: states)
+        guard let chosen = states.last(where: { $0.backupID == wanted ?? $0.backupID }),
             let id = chosen.backupID
         else {
             throw HTTPError(
@@ -57,11 +58,13 @@ struct StoredCluster: Sendable {
             throw HTTPError(
                 .badRequest, "\(error). Nothing was changed. Choose another backup with --backup:\(choices)")
         }
-        var lost: [String] = []
+        var lost = stored.filter { $0.has(BackupTag.unreadable) && request.backupID == nil }.prefix(1).map {
+            "the snapshot \($0.id) in \(repository.url) cannot be read. It may belong to a newer backup"
+        }
         do { try await fetchSources(among: stored.filter { $0.backupID == id }, only: nil, into: sources) } catch let
             error where error.isDamagedBackup
         {
-            lost = [
+            lost += [
                 "the sources of stacks are not restored: \(error). Deploy or push each stack once more before you edit it"
             ]
         }
@@ -70,6 +73,15 @@ struct StoredCluster: Sendable {
         }
         let (warnings, damage) = try await fetchImages(snapshot.id, into: images)
         return (state, ClusterRecovery(of: id, request, warnings: warnings + lost, damage: damage))
+    }
+
+    /// Resolves the name of a pinned backup, which only the newest state knows. Anything else is returned as it is.
+    private func backupID(called reference: String?, among states: [StoredSnapshot]) async -> String? {
+        guard let reference, !states.contains(where: { $0.backupID == reference }), let newest = states.last,
+            let state = try? await Self.state(from: try await readState(in: newest.id))
+        else { return reference }
+        let pinned = state.snapshot.all(ClusterBackup.self) { $0.pin == reference && $0.phase != .failed }
+        return pinned.max { $0.createdAt < $1.createdAt }?.id ?? reference
     }
 
     /// Reads the file of a state.

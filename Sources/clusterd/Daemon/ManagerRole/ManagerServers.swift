@@ -40,10 +40,11 @@ struct ManagerServers: Sendable {
             return try await relay.respond(to: request)
         }
         backups = HTTPServer(loop: loop) { [gateway = environment.volumes?.gateway] request in
-            guard let gateway, let access = store.snapshot.backupAccess(of: request.peer.nodeID ?? "") else {
+            guard let gateway, let (repository, access) = store.snapshot.backupAccess(of: request.peer.nodeID ?? "")
+            else {
                 throw HTTPError(.forbidden, "this node has no backup to make or to restore")
             }
-            return try await gateway.respond(to: request, in: access.repository, onlyLocks: !access.isOrdered)
+            return try await gateway.respond(to: request, in: repository, with: access)
         }
         var limits = HTTPLimits()
         limits.connections = Self.discoveryConnections

@@ -67,7 +67,7 @@ import Testing
     @Test func socketsAndUnusedFoldersAreNeitherSavedNorNamed() async throws {
         var unused = try clusterWithFolder()
         try unused.world.remove("app")
-        for var cluster in [unused, try clusterWithFolder(.system), try clusterWithFolder(.shared)] {
+        for var cluster in [unused, try clusterWithFolder(.system)] {
             try await cluster.run()
             #expect(
                 cluster.last?.isComplete == true && cluster.savedNames == ["data"] && cluster.listing.warnings == [])

@@ -52,6 +52,30 @@ import Testing
         #expect((cluster.world.snapshot.backupConfiguration?.repair == nil) == isRepairable)
     }
 
+    @Test func unreadableSnapshotPutsAllBackupsInDoubtOnceAndNothingIsRemoved() async throws {
+        var cluster = try BackedUpCluster()
+        try await cluster.run()
+        cluster.storage.state.withLock { _ = $0.add([BackupTag.unreadable], to: .volumes) }
+        try await cluster.run()
+        #expect(cluster.listing.backups.first?.damage == .suspect)
+        #expect(
+            cluster.listing.warnings.contains {
+                $0.hasPrefix("old backups were not removed: /backups/volumes is damaged")
+            })
+        for _ in 0..<3 { try await cluster.run() }
+        #expect(cluster.listing.backups.count == 5 && cluster.listing.backups.suffix(3).allSatisfy(\.isComplete))
+        #expect(cluster.world.snapshot.backupConfiguration?.repair == nil)
+    }
+
+    @Test func backupThatHasLostTheSnapshotOfAVolumeIsDamaged() async throws {
+        var cluster = try BackedUpCluster()
+        try await cluster.run()
+        cluster.storage.state.withLock { $0.stored[.volumes] = [] }
+        try await cluster.run()
+        #expect(cluster.listing.backups.map(\.damage) == [.damaged, nil])
+        #expect(cluster.listing.backups[0].failures == ["data of node2: the target has lost the snapshot"])
+    }
+
     @Test func indexIsRebuiltOnceWhileBackupsAreOff() async throws {
         var cluster = try await damaged(isRepairable: true)
         try cluster.world.change(BackupConfiguration.self, BackupConfiguration.onlyID) { $0.settings.isEnabled = false }

@@ -48,7 +48,7 @@ import Testing
     @Test func stackWithItsOwnScheduleIsSavedEvery15MinutesAndPushesNoOtherBackupOut() async throws {
         var cluster = try twoStacks()
         #expect(throws: Refusal.self) { try configure(&cluster, .init(schedule: "0,50 * * * *")) }
-        try configure(&cluster, .init(schedule: "*/15 * * * *", keep: ["last": 6]))
+        try configure(&cluster, .init(schedule: "*/15 * * * *", keep: ["last": 6, "hourly": 0]))
         try await cluster.run(stack: "blog")
         for _ in 0..<24 { await cluster.pass(.seconds(300)) }
         let scopes = cluster.listing.backups.map(\.only)
@@ -57,6 +57,50 @@ import Testing
         try configure(&cluster, .init(schedule: ""))
         await cluster.pass(.seconds(900))
         #expect(cluster.listing.backups.map(\.only) == scopes && cluster.listing.settings?.stacks == nil)
+    }
+
+    @Test(arguments: [
+        ("0 3 * * *", 3, 0), ("0 */6 * * *", 3, 8), ("@hourly", 3, 48), ("*/15 * * * *", 16, 48),
+    ]) func defaultRetentionFollowsTheSchedule(schedule: String, last: Int, hourly: Int) {
+        var settings = BackupSettings()
+        settings.stacks = ["shop": .init(schedule: schedule)]
+        #expect(settings.shown.count(of: .last, for: "shop") == last && settings.shown.count(of: .last) == 3)
+        #expect(settings.shown.count(of: .hourly, for: "shop") == hourly)
+        settings.schedule = schedule
+        settings.keep = ["last": 2]
+        #expect(settings.shown.count(of: .last, for: "shop") == 2 && settings.shown.count(of: .hourly) == hourly)
+    }
+
+    @Test func backupsEvery15MinutesLeaveNoGapOfMoreThanAnHourInTwoDays() throws {
+        let start = try #require(Timestamp("2026-01-01T00:00:00Z"))
+        let backups = (0..<288).map { (number: Int) in
+            ClusterBackup(id: "\(number)", at: start + .seconds(900 * number))
+        }
+        var settings = BackupSettings()
+        settings.schedule = "*/15 * * * *"
+        let kept = BackupRetention.kept(of: backups, by: settings).compactMap { Int($0) }
+        #expect(Set(kept) == Set(stride(from: 95, to: 288, by: 4)).union(272..<288))
+    }
+
+    @Test func pinnedBackupStaysUnderItsNameUntilItIsUnpinned() async throws {
+        var cluster = try twoStacks(keep: ["last": 1, "daily": 0, "weekly": 0, "monthly": 0])
+        try await cluster.run()
+        let first = try cluster.world.snapshot.completeBackup(nil)
+        try cluster.world.commit { try $0.pin(first, as: "before-upgrade") }
+        for _ in 0..<3 { try await cluster.run() }
+        #expect(cluster.listing.backups.map(\.pin) == ["before-upgrade", nil])
+        #expect(cluster.storage.ids(in: .volumes).isSuperset(of: first.volumeBackups))
+        let (pinned, newest) = (
+            try cluster.world.snapshot.completeBackup("before-upgrade"), try cluster.world.snapshot.completeBackup(nil)
+        )
+        #expect(pinned.id == first.id)
+        for name in ["before-upgrade", "", "two words", first.id] {
+            var transaction = Transaction(cluster.world.snapshot, at: cluster.world.now)
+            #expect(throws: Refusal.self, "\(name)") { try transaction.pin(newest, as: name) }
+        }
+        try cluster.world.commit { try $0.pin(pinned, as: nil) }
+        try await cluster.run()
+        #expect(cluster.listing.backups.map(\.pin) == [nil])
     }
 
     @Test func failureOfOneStackStaysAWarningAfterTheBackupOfAnother() async throws {

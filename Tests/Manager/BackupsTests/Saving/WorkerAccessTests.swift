@@ -38,11 +38,22 @@ import Testing
         #expect(cluster.listing.warnings.contains { $0.contains("earlier version") })
     }
 
-    @Test func gatewayServesDataOnlyToANodeWithVolumesWhileABackupRuns() throws {
+    @Test func gatewayTakesUploadsOnlyFromANodeWithVolumesWhileABackupRuns() throws {
         var world = try cluster().world
-        #expect(world.snapshot.backupAccess(of: "node2")?.isOrdered == false)
+        #expect(world.snapshot.backupAccess(of: "node2")?.access == .locks)
         try world.commit { try BackupLoop.begin(in: &$0, volumeID: nil) }
-        #expect(world.snapshot.backupAccess(of: "node2")?.isOrdered == true)
+        #expect(world.snapshot.backupAccess(of: "node2")?.access == .backup)
         #expect(world.snapshot.backupAccess(of: "node3") == nil && world.snapshot.backupAccess(of: "stranger") == nil)
+    }
+
+    @Test func workerMayReadDataOnlyWhileItFetchesItsOwnRestore() async throws {
+        var cluster = try cluster()
+        try cluster.world.deploy("web", volumes: ["pages"], on: "node.hostname==node3")
+        try await cluster.run()
+        try cluster.beginRestore(of: BackupScope(service: "db"))
+        let access = { (world: World) in ["node2", "node3"].map { world.snapshot.backupAccess(of: $0)?.access } }
+        #expect(access(cluster.world) == [.restore, .locks])
+        try cluster.finishOperations()
+        #expect(access(cluster.world) == [.locks, .locks])
     }
 }

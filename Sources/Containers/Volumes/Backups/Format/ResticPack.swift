@@ -103,7 +103,7 @@ struct ResticPack: Equatable {
     }
 
     /// Little-endian.
-    private static func number(_ bytes: ArraySlice<UInt8>) -> Int { bytes.reversed().reduce(0) { $0 << 8 | Int($1) } }
+    static func number(_ bytes: ArraySlice<UInt8>) -> Int { bytes.reversed().reduce(0) { $0 << 8 | Int($1) } }
 
     private static func invalid(_ reason: String) -> EngineError { EngineError(.invalid, reason) }
 }

@@ -62,16 +62,24 @@ package final class BackupGateway: Sendable {
     package func stop() { state.withLock { $0 = State() } }
 
     /// Answers a worker that has proved who it is.
-    ///
-    /// - Parameter onlyLocks: true unless the worker has a backup to make or to fetch.
-    package func respond(to request: HTTPRequest, in repository: BackupRepository, onlyLocks: Bool) async throws
+    package func respond(to request: HTTPRequest, in repository: BackupRepository, with access: BackupAccess)
+        async throws
         -> HTTPResponse
     {
         let login = RcloneServer.authorization(Self.password(for: repository))
         guard Digest.constantTimeEqual(Array((request.headers["Authorization"] ?? "").utf8), Array(login.utf8)) else {
             throw HTTPError(.unauthorized, "the node has the key of another target")
         }
-        let call = try GatewayCall(request.method, request.target, onlyLocks: onlyLocks)
+        let call = try GatewayCall(request.method, request.target, onlyLocks: access == .locks)
+        if access != .restore, call.method == .get, call.folder == "data", let name = call.name {
+            try await uploadCheck(for: repository).treePacks.require(name) { count in
+                let request = HTTPRequest(.get, call.path, headers: ["Range": "bytes=-\(count)"])
+                let response = try await forward(request, in: repository)
+                let bytes = try await response.body.collect(upTo: Limits.fileBytes)
+                guard response.status.isSuccess else { throw HTTPError(response.status, "the pack cannot be read") }
+                return bytes
+            }
+        }
         guard call.method == .post, let name = call.name else {
             var passed = HTTPRequest(call.method, call.path)
             for name in ["Accept", "Range"] { passed.headers[name] = request.headers[name] }

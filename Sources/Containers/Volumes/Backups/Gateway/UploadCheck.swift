@@ -14,7 +14,13 @@ final class UploadCheck: Sendable {
     /// The fingerprints of the stored packs, by their IDs.
     private let packs = Mutex<(recent: [String: [UInt8]], earlier: [String: [UInt8]])>(([:], [:]))
 
-    init(_ cipher: ResticCipher) { self.cipher = cipher }
+    /// The check of downloads, which needs the same key.
+    let treePacks: TreePacks
+
+    init(_ cipher: ResticCipher) {
+        self.cipher = cipher
+        treePacks = TreePacks(cipher)
+    }
 
     /// Blocks.
     ///

@@ -63,6 +63,7 @@ extension TimelineDerivation {
             case .promotion: (.move, "switched to its standby copy on \(target)")
             case .conversion: (.move, "converted to the driver \(VolumeSettings.driver) on \(target)")
             case .restore: (.backup, "restored from a snapshot on \(target)")
+            case .undo: (.backup, "returned to its state before a restore on \(target)")
             case .recovery: (.backup, "restored from a backup on \(target)")
             }
         let names = operation.volumes.map(\.shortName).joined(separator: ", ")
