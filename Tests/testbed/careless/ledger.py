@@ -1,14 +1,17 @@
 """The oracle: compares the rows that each server finds with those that were acknowledged. It does no I/O.
 
-A server must find every acknowledged row of its ledger. Two kinds of statement excuse a loss, and each only one:
+A server must find every acknowledged row of its ledger. Three kinds of statement excuse a loss, and each only one:
   LEAVES    the server finds no rows, or exactly those that an earlier server has left
   RESTORES  it finds all rows from before the backup began, and none from after its end. This must happen in that step
+  UNDOES    it finds all rows that a restore has replaced. This must happen in that step too
 """
 
 from dataclasses import dataclass, field
 from datetime import datetime, timezone
 
 from statements import Effect
+
+RETURNS = Effect.RESTORES, Effect.UNDOES
 
 
 def clock(time):
@@ -29,6 +32,8 @@ class Run:
     # When the files became those that it has found: its start, or that of the command which has replaced them.
     since: int
     written: set = field(default_factory=set)
+    # Whether a restore has followed it.
+    is_replaced: bool = False
 
     @property
     def rows(self):
@@ -87,8 +92,8 @@ class Ledger:
         server = self._runs[-1].server
         kept = {s.time for s in statements if s.effect is Effect.KEEPS and s.is_about(server, server.place)}
         return [s for s in statements
-                if s.effect is Effect.RESTORES and s not in self._fulfilled and s.time not in kept
-                and s.is_about(server, server.place) and any(self._runs[0].time < m.begin for m in s.moments)]
+                if s.effect in RETURNS and s not in self._fulfilled and s.time not in kept
+                and s.is_about(server, server.place) and not self._is_newer_than(s.moments)]
 
     def end_step(self, statements, time):
         for restore in self.open_restores(statements)[-1:]:
@@ -98,7 +103,8 @@ class Ledger:
 
     def _check(self, previous, run, statements):
         lost = previous.rows - run.found
-        restores = [s for s in statements if s.effect is Effect.RESTORES and self._concerns(s, run.server)]
+        restores = [s for s in statements if s.effect in RETURNS and self._concerns(s, run.server)]
+        previous.is_replaced = any(s.effect is Effect.RESTORES for s in restores)
         excuses = self._matching(restores, run)
         if lost and self._is_earlier_state(run.found):
             excuses += [s for s in statements
@@ -121,7 +127,13 @@ class Ledger:
                         self._expectation(restores[-1]) if restores else f"all {describe(previous.rows)}", run.time)
 
     def _matching(self, restores, run):
-        return [s for s in restores if any(self._is_as_of(moment, run.found) for moment in s.moments)]
+        is_undone = any(earlier.is_replaced and earlier.rows <= run.found for earlier in self._runs)
+        return [s for s in restores
+                if (is_undone if s.effect is Effect.UNDOES else any(self._is_as_of(m, run.found) for m in s.moments))]
+
+    def _is_newer_than(self, moments):
+        """Whether its first server has started after these backups, so that they have nothing to restore."""
+        return moments and all(moment.begin < self._runs[0].time for moment in moments)
 
     def _places(self, server):
         """All places that the service has used. A restore may name a previous one, or that of a dump."""
@@ -153,6 +165,8 @@ class Ledger:
         return not rows & known or any(rows & known == run.rows & known for run in self._runs[:-1])
 
     def _expectation(self, restore):
+        if restore.effect is Effect.UNDOES:
+            return "the rows from before the restore"
         backups = [f"the backup's {describe(self._rows_at(moment.begin))}, and none after {clock(moment.end)}"
                    for moment in restore.moments]
         return " or ".join(backups) or "the command names the backup that it restores"

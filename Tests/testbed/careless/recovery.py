@@ -34,7 +34,11 @@ def recover(target, backup, may_keep_disks, user):
     project.return_to(user.shell.deployed[backup["ID"]], ledgers)
     project.write()
 
-    result = user.once(f"clusterctl backup recover {target} --backup {backup['ID']} --advertise-addr {{manager}}")
+    command = f"clusterctl backup recover {target} --backup {backup['ID']} --advertise-addr {{manager}}"
+    # The backup has warned that a database has no command to load its dump.
+    if any("after a restore" in warning for warning in backup.get("Warnings") or []):
+        command += " --as-is"
+    result = user.once(command)
     if not result or re.search(r"could not|damaged", result.output):
         user.judge.fault(f"the backup is listed as ok, and recover says: {result.error.strip()[-600:]}",
                          "it is recovered", now())

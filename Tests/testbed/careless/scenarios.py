@@ -98,6 +98,11 @@ def back_up_and_restore(user):
     restore(user, backup)
 
 
+def undo_restore(user):
+    restore(user, user.back_up())
+    user.do("clusterctl backup undo --yes")
+
+
 def restore_after_new_place(user):
     backup = user.back_up()
     user.edit([user.random.choice(edits.NEW_PLACES)])
@@ -181,6 +186,6 @@ def dead_node(user):
 
 ON_ANY_CLUSTER = [harmless_edits, new_place, new_shared_place, rename_database_and_volume, lasting_edit, mistake,
                   mistake, second_database, restart_global_database, rename_project, move_tag, back_up_and_restore,
-                  restore_after_new_place, back_up_by_command, broken_link, roll_back_with_data, snapshots,
-                  neighbors, reboot]
+                  restore_after_new_place, undo_restore, back_up_by_command, broken_link, roll_back_with_data,
+                  snapshots, neighbors, reboot]
 ON_SEVERAL_NODES = [move_data, dead_node]

@@ -8,11 +8,13 @@ from dataclasses import dataclass, field
 class Effect(enum.Enum):
     LEAVES = "a service starts empty, or on files that it has used earlier"
     RESTORES = "a service returns to the rows of a backup or a snapshot"
+    UNDOES = "a service returns to the rows that a restore has replaced"
     KEEPS = "a restore leaves a place as it is"
     TEARS = "a service starts on files that were read while they changed"
     DOUBLES = "a second server with other rows runs under one name"
 
 
+RESTORE = r"backup (restore|recover)|rollback .*--with-data"
 # The effect, a pattern for the command, and one for the lines of its output. A line applies to the places it names.
 RULES = [
     (Effect.LEAVES, r"(volume|system) (rm|prune)", r"^(?!Warning|keep )"),
@@ -22,19 +24,22 @@ RULES = [
     (Effect.LEAVES, r"volume replace .*--empty", r"without the files of"),
     (Effect.LEAVES, r"", r"starts with the files that are there|no longer mounts|now mounts it at"),
     (Effect.LEAVES, r"", r"without the old data|A task that moves starts with empty ones"),
-    (Effect.RESTORES, r"backup (restore|recover)", r"restored on host"),
+    (Effect.LEAVES, r"--as-is", r"only (its|the) dump"),
+    (Effect.RESTORES, RESTORE, r"restored on host|has loaded its dump|^  the .*(volume|folder|directory)"),
     (Effect.RESTORES, r"snapshot restore", r"is restored"),
-    (Effect.RESTORES, r"rollback .*--with-data", r"^  the .*(volume|folder)"),
-    (Effect.KEEPS, r"backup (restore|recover)", r"is not restored|kept as it is"),
-    (Effect.TEARS, r"backup (restore|recover)|--with-data", r"while (it|they) changed"),
-    (Effect.DOUBLES, r"", r"(second|further|each|new) .*(server|replica).*empty"),
+    (Effect.UNDOES, r"backup undo", r"is undone"),
+    (Effect.KEEPS, RESTORE, r"is not restored(?! yet)|kept as it is|^\S+ +host\d +kept\b"),
+    (Effect.KEEPS, RESTORE, r"keeps its current|does not get the restored files"),
+    (Effect.KEEPS, r"--as-is", r"only (its|the) dump"),
+    (Effect.TEARS, RESTORE, r"the backup read .*while|starts on its files as they are"),
+    (Effect.DOUBLES, r"", r"database servers under one name.*starts empty"),
 ]
 # These commands promise all data of the stack, except for the places that they name as kept.
 RESTORES_ALL = r"backup (recover|restore .*--stack shop)(?!.*--(as|plan|cancel))"
 # These commands promise to remove only what no service needs, so they excuse no loss of a service that exists.
 PRUNES = r"(volume|system) prune|volume rm --force"
 # These lines name a service, because it has no place yet or several.
-ABOUT_SERVICE = r"without the old data|starts with empty ones| will use "
+ABOUT_SERVICE = r"without the old data|starts with empty ones| will use |(its|the) dump"
 
 
 @dataclass
@@ -75,7 +80,7 @@ class Statement:
 def statements(command, time, output, moments, services):
     """The statements of a command that has succeeded. `services` returns the names of those that exist."""
     spared = frozenset(services() if re.search(PRUNES, command) else [])
-    found = [Statement(effect, command, time, line, moments, spared)
+    found = [Statement(effect, command, time, line, moments if effect is Effect.RESTORES else [], spared)
              for effect, commands, lines in RULES if re.search(commands, command)
              for line in output.splitlines() if line and re.search(lines, line)]
     if re.search(RESTORES_ALL, command):

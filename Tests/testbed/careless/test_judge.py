@@ -105,6 +105,16 @@ class JudgeTests(unittest.TestCase):
         self.start([10])
         self.assert_faults(0)
 
+    def test_undo_must_give_the_rows_from_before_the_restore(self):
+        for rows, faults in ([10, 20, 30], 0), ([10], 1), ([], 1):
+            with self.subTest(rows=rows):
+                self.setUp()
+                self.say(*RESTORE)
+                self.start([10])
+                self.say("clusterctl backup undo --yes", "the restore of shop_db on host1 is undone")
+                self.start(rows)
+                self.assert_faults(faults)
+
     def test_second_replica_needs_a_warning(self):
         self.start([], slot="2")
         self.assert_faults(1)
