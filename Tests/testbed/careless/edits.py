@@ -119,7 +119,7 @@ def back_up_by_command(project, keeps_files, loads):
 
 
 # The cluster must accept these at once.
-HARMLESS = [set_variable, add_database, save_data, publish_patch]
+HARMLESS = [set_variable, add_database, publish_patch]
 # The user keeps these if their deployment succeeds in the end.
 NEW_PLACES = [new_volume, new_directory, new_relative_directory, directory_from_git]
 # The user notices these mistakes, and takes them back.

@@ -22,9 +22,11 @@ from table import Table, deal
 from user import START_SECONDS, User
 from witness import Witness, now
 
-# Any this many consecutive seeds try every scenario.
-SEEDS_PER_SCENARIO = 4
-COMMANDS_PER_STEP = 7
+# Any this many consecutive seeds try every scenario. It is odd, so that each one runs on both sizes of cluster.
+SEEDS_PER_SCENARIO = 3
+# A step has this many of the seed's own commands, and this many of the frequent ones.
+DEALT_PER_STEP = 4
+DRAWN_PER_STEP = 2
 
 
 def run_commands(rows, user):
@@ -42,13 +44,13 @@ def plan(seed, nodes, table):
     draw = random.Random(seed)
     chosen = deal(scenarios.ON_ANY_CLUSTER, seed, SEEDS_PER_SCENARIO)
     if len(nodes) > 1:
-        chosen += deal(scenarios.ON_SEVERAL_NODES, seed // 2, SEEDS_PER_SCENARIO // 2)
+        chosen += scenarios.ON_SEVERAL_NODES
     steps = [(scenario.__name__, scenario) for scenario in chosen]
     rows = table.hand(seed, len(nodes) > 1)
     draw.shuffle(rows)
     frequent = [row for row in table.rows if row.kind != "rarely"]
-    for start in range(0, len(rows), COMMANDS_PER_STEP):
-        hand = rows[start:start + COMMANDS_PER_STEP] + draw.sample(frequent, 1)
+    for start in range(0, len(rows), DEALT_PER_STEP):
+        hand = rows[start:start + DEALT_PER_STEP] + draw.sample(frequent, DRAWN_PER_STEP)
         steps.append(("commands", functools.partial(run_commands, hand)))
     draw.shuffle(steps)
     return steps

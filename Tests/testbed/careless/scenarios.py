@@ -34,7 +34,8 @@ def rename_database_and_volume(user):
 def lasting_edit(user):
     """Changes that stay for the later steps. With start-first, an anonymous volume would no longer count as data."""
     has_source = user.project.data_mount(user.ledger)[0]
-    user.edit([user.random.choice([edits.rename_service, edits.mount_parent] + [edits.start_first] * bool(has_source))])
+    choices = [edits.rename_service, edits.mount_parent, edits.save_data] + [edits.start_first] * bool(has_source)
+    user.edit([user.random.choice(choices)])
 
 
 def mistake(user):
@@ -131,9 +132,15 @@ def broken_link(user):
 def roll_back_with_data(user):
     user.edit([edits.save_data, edits.publish_patch], is_harmless=True)
     user.do("clusterctl stack rollback shop --with-data --yes --timeout 60s")
+    # A backup before each later deployment would take most of the seed's time.
+    user.project.file.pop("x-martlet", None)
 
 
 def snapshots(user):
+    """Only a named volume can get the driver that has snapshots."""
+    if "/" in (user.project.data_mount(user.ledger)[0] or "/"):
+        user.edit([edits.new_volume])
+        wait_until(user.are_all_writing, START_SECONDS)
     user.do("clusterctl volume move {volume} --driver martlet --opt size=1M " + user.server(user.ledger).node)
     name = user.fill("snapshot{number}")
     user.do(f"clusterctl volume snapshot create {{volume}} {name}")

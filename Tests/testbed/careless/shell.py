@@ -60,7 +60,7 @@ class Shell:
         result = Result(command, node, *self._cluster.execute(shlex.split(command), node, self._project.directory))
         self.note(f"{clock(begin)} {node}# {command}  [{result.status}, {(now() - begin) / 1e6:.1f} s]")
         print(result.output, file=self._transcript, flush=True)
-        for line in re.findall(r"^(?:Warning|clusterctl|Error|!!).*", result.output, re.M)[-LINES_SHOWN:]:
+        for line in re.findall(r"^(?!.*/witness)(?:Warning|clusterctl|Error|!!).*", result.output, re.M)[-LINES_SHOWN:]:
             print("      " + line.replace(str(self._cluster.directory), "")[:400], flush=True)
         self.note_backups()
         if result.status is None:

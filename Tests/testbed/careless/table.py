@@ -7,7 +7,7 @@ import subprocess
 from dataclasses import dataclass
 from pathlib import Path
 
-# Any this many consecutive seeds try every command and every scenario.
+# Any this many consecutive seeds try every command.
 SEEDS_PER_ROUND = 10
 
 

@@ -9,7 +9,7 @@ from project import WHO
 from shell import wait_until
 from witness import now
 
-REVIVE_ATTEMPTS = 6
+REVIVE_ATTEMPTS = 5
 # How long services get to start, and operations on volumes to end.
 START_SECONDS = 30
 OPERATION_SECONDS = 60
@@ -179,8 +179,10 @@ class User:
 
     def _tidy_node(self, node):
         member = self.cluster.members().get(node)
-        if not member or member["ID"] != self.cluster.get("/info", node)["Swarm"]["NodeID"]:
-            self.shell.run("clusterctl leave --force", node)
+        swarm = self.cluster.get("/info", node)["Swarm"]
+        if not member or member["ID"] != swarm["NodeID"]:
+            if swarm["LocalNodeState"] != "inactive":
+                self.shell.run("clusterctl leave --force", node)
             token = self.cluster.get("/swarm")["JoinTokens"]["Worker"]
             self.shell.run(f"clusterctl join --token {token} {self.cluster.address('host1')}:2377", node)
             wait_until(lambda: node in self.cluster.members(), START_SECONDS)
@@ -204,8 +206,8 @@ class User:
             if result and wait_until(self.are_all_writing, START_SECONDS):
                 return True
             status = self.once("clusterctl status")
-            if self.advice.follow(status, tried) is None and attempt > 0:
-                self.once("clusterctl stack restart shop {wait}")
+            if self.advice.follow(status, tried) is None:
+                self.once(f"clusterctl stack {'restart' if attempt % 2 else 'start'} shop {{wait}}")
         self.judge.fault(f"the stack does not come back. The status is:\n{status.output}",
                          "all services run after the user has followed the advice", now())
         return False
