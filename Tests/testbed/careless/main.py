@@ -8,6 +8,7 @@ import os
 import random
 import shlex
 import sys
+import time
 from pathlib import Path
 
 import scenarios
@@ -35,6 +36,8 @@ def run_commands(rows, user):
         user.once("clusterctl stack stop shop")
     for row in sorted(rows, key=lambda row: row.kind != "harmless"):
         user.do_row(row)
+    # The tasks of commands with --detach get time to start.
+    time.sleep(1)
 
 
 def plan(seed, nodes, table):
@@ -48,7 +51,7 @@ def plan(seed, nodes, table):
     steps = [(scenario.__name__, scenario) for scenario in chosen]
     rows = table.hand(seed, len(nodes) > 1)
     draw.shuffle(rows)
-    frequent = [row for row in table.rows if row.kind != "rarely"]
+    frequent = [row for row in table.rows if row.kind != "rarely" and (len(nodes) > 1 or not row.needs_nodes)]
     for start in range(0, len(rows), DEALT_PER_STEP):
         hand = rows[start:start + DEALT_PER_STEP] + draw.sample(frequent, DRAWN_PER_STEP)
         steps.append(("commands", functools.partial(run_commands, hand)))

@@ -7,6 +7,7 @@ from user import START_SECONDS
 
 # Three heartbeats, and time for a busy machine.
 DOWN_SECONDS = 40
+DATABASES = {"db", "orders"}
 
 
 def harmless_edits(user):
@@ -15,7 +16,8 @@ def harmless_edits(user):
 
 def new_place(user):
     """Changes the place of one service, and perhaps more, and perhaps rolls that back."""
-    others = [edits.rename_service, edits.set_variable, edits.publish_patch]
+    # For an unknown program, a new name with a new place is a new service.
+    others = [edits.set_variable, edits.publish_patch] + [edits.rename_service] * (user.ledger in DATABASES)
     user.edit([user.random.choice(edits.NEW_PLACES), *user.random.sample(others, user.random.randrange(3))])
     if user.random.random() < 1 / 2:
         user.do("clusterctl stack rollback shop {wait}")
@@ -34,7 +36,8 @@ def rename_database_and_volume(user):
 def lasting_edit(user):
     """Changes that stay for the later steps. With start-first, an anonymous volume would no longer count as data."""
     has_source = user.project.data_mount(user.ledger)[0]
-    choices = [edits.rename_service, edits.mount_parent, edits.save_data] + [edits.start_first] * bool(has_source)
+    choices = [edits.mount_parent, edits.save_data] + [edits.start_first] * bool(has_source)
+    choices += [edits.rename_service] * bool(has_source or user.ledger in DATABASES)
     user.edit([user.random.choice(choices)])
 
 

@@ -24,6 +24,7 @@ RULES = [
     (Effect.LEAVES, r"volume replace .*--empty", r"without the files of"),
     (Effect.LEAVES, r"", r"starts with the files that are there|no longer mounts|now mounts it at"),
     (Effect.LEAVES, r"", r"without the old data|A task that moves starts with empty ones"),
+    (Effect.LEAVES, r"", r"which the new service \S+ does not get"),
     (Effect.LEAVES, r"--as-is", r"only (its|the) dump"),
     (Effect.RESTORES, RESTORE, r"restored on host|has loaded its dump|^  the .*(volume|folder|directory)"),
     (Effect.RESTORES, r"snapshot restore", r"is restored"),

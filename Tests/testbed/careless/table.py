@@ -23,6 +23,11 @@ class Row:
         return f"{'docker' if self.program == 'docker' else 'clusterctl'} {self.name}"
 
     @property
+    def needs_manager(self):
+        groups = r"service|stack|node|secret|config|swarm (ca|update|join-token)"
+        return self.program == "clusterctl" or self.program == "docker" and bool(re.match(groups, self.name))
+
+    @property
     def needs_nodes(self):
         return "{worker}" in self.arguments or "{other}" in self.arguments
 

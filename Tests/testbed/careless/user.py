@@ -103,7 +103,7 @@ class User:
     def do_row(self, row):
         self.choose()
         exists = row.program == "docker" or row.command in self.table.help
-        node = "host1" if row.program == "clusterctl" else self.node
+        node = "host1" if row.needs_manager else self.node
         breaks_link = row.name.startswith("backup") and self.random.random() < 1 / 2
         with self.breaking_link() if breaks_link else contextlib.nullcontext():
             self.do(f"{row.command} {row.arguments}".strip(), row.kind == "harmless" and exists, node)
