@@ -6,8 +6,8 @@ from witness import now
 
 # A change of several places can be refused once for each.
 ROUNDS = 4
-# The user does not give up a whole node, stack or service, and does not change the target of backups.
-IGNORED = r"clusterctl (backup configure|node rm|stack rm|service rm|leave|reconnect|join|init|manager)"
+# The user does not give up a whole node, manager, stack or service, and does not change the target of backups.
+IGNORED = r"clusterctl (backup configure|node (rm|demote)|stack rm|service rm|leave|reconnect|join|init|manager)"
 
 
 class Advice:
@@ -48,7 +48,7 @@ class Advice:
 
     def _suggestions(self, result, text):
         commands = [self._complete(command) for command in re.findall(r"'(clusterctl [^']*)'", text)]
-        if not result:
+        if not result and not re.match(r"clusterctl (leave|init)", result.command):
             options = re.findall(r"(?<![\w-])--[a-z][a-z-]+", re.sub(r"'clusterctl [^']*'", "", result.error))
             commands += [f"{result.command} {option}" for option in options
                          if option not in result.command and f"{option}`" in self._help(result.command)]

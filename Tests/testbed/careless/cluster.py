@@ -92,6 +92,9 @@ class Cluster:
         ready = [node for node in self.get("/nodes") if node["Status"]["State"] == "ready"]
         return {node["Description"]["Hostname"]: node for node in ready}
 
+    def is_listed(self, node):
+        return any(each["Description"]["Hostname"] == node for each in self.get("/nodes"))
+
     def is_manager(self, node):
         return self.get("/info", node)["Swarm"]["ControlAvailable"]
 

@@ -191,6 +191,8 @@ static int write_table(const char *directory, char *const command[]) {
 
 int main(int count, char *arguments[]) {
     char host[256] = "", directory[1024];
+    // Like the entry point of the official image, it runs any other command than the server's in its own place.
+    if (count > 2 && strcmp(arguments[2], "postgres") != 0) return execvp(arguments[2], arguments + 2);
     signal(SIGTERM, stop);
     signal(SIGINT, stop);
     signal(SIGPIPE, SIG_IGN);

@@ -157,11 +157,11 @@ class User:
         return keys <= writing and not states & {"updating", "rollback_started"}
 
     def tidy_up(self):
-        """Undoes what is no loss of data: nodes that are off or gone, more managers, pauses, replicas and stacks."""
+        """Undoes what loses no data: lost nodes, pauses, and further managers, replicas, stacks and containers."""
         for node in sorted(self.cluster.off):
             self.shell.note(f"power on {node}")
             self.cluster.power_on(node)
-            wait_until(lambda: node in self.cluster.members(), START_SECONDS / 2)
+            wait_until(lambda: node in self.cluster.members() or not self.cluster.is_listed(node), START_SECONDS)
         for node in self.cluster.nodes:
             self._tidy_node(node)
         for node in self.cluster.get("/nodes"):
@@ -191,8 +191,10 @@ class User:
             self.once(f"clusterctl node activate {member['ID']}")
         if member["Spec"]["Role"] == "manager" and node != "host1":
             self.once(f"clusterctl node demote {member['ID']}")
-        for container in self.cluster.get("/containers/json", node):
-            if container["State"] == "paused":
+        for container in self.cluster.get("/containers/json?all=1", node):
+            if container["Image"] == "app:1" and "com.docker.swarm.task.id" not in container["Labels"]:
+                self.shell.run(f"docker rm --force {container['Id'][:12]}", node)
+            elif container["State"] == "paused":
                 self.shell.run(f"docker unpause {container['Id'][:12]}", node)
 
     def revive(self, command=None):
