@@ -6,6 +6,7 @@ from witness import now
 
 # A change of several places can be refused once for each.
 ROUNDS = 4
+USAGE_ERROR = 64
 # The user does not give up a whole node, manager, stack or service, and does not change the target of backups.
 IGNORED = r"clusterctl (backup configure|node (rm|demote)|stack rm|service rm|leave|reconnect|join|init|manager)"
 
@@ -24,7 +25,7 @@ class Advice:
         result = self._shell.run(command, node, is_harmless)
         tried = {command}
         for _ in range(ROUNDS):
-            if result or result.status is None:
+            if result or result.status in (None, USAGE_ERROR):
                 break
             followed = self.follow(result, tried)
             if followed is None:

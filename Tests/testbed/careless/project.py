@@ -42,6 +42,8 @@ class Project:
     def _real_databases(self, random):
         orders, notes = (random.choice([name, f"./{name}"]) for name in ["orders", "notes"])
         postgres = self.service("orders", "", f"{orders}:{POSTGRES_DATA}") | {"image": "postgres:15"}
+        # On a busy machine, initdb takes longer than the default.
+        postgres["stop_grace_period"] = "40s"
         postgres["environment"] |= {
             "DATA": POSTGRES_DATA, "DATABASE": "1", "CLIENT": "exec psql -XAtq -v ON_ERROR_STOP=1 -U shop shop",
             "POSTGRES_USER": "shop", "POSTGRES_DB": "shop", "POSTGRES_PASSWORD": "not-a-secret"}

@@ -4,6 +4,7 @@ import edits
 from images import POSTGRES_DATA
 from shell import wait_until
 from user import START_SECONDS
+from witness import now
 
 # Three heartbeats, and time for a busy machine.
 DOWN_SECONDS = 40
@@ -89,8 +90,13 @@ def move_tag(user):
 
 def restore(user, backup):
     scope = user.random.choice(["--stack shop", "--stack shop", "--service {service}", "{volume}"])
-    if backup:
-        user.do(f"clusterctl backup restore {scope} --backup {backup} --yes")
+    command = f"clusterctl backup restore {scope} --backup {backup} --yes"
+    if not backup or user.do(command) or scope != "--stack shop":
+        return
+    # A restore cannot stop the tasks of a global service by itself.
+    user.once("clusterctl stack stop shop")
+    if not (result := user.do(command)):
+        user.judge.fault(f"'{command}' has failed: {result.error.strip()[:600]}", "a new backup is restored", now())
 
 
 def back_up_and_restore(user):
