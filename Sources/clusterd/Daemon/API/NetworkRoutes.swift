@@ -197,6 +197,8 @@ struct NetworkRoutes: Sendable {
         let name = try request.capture("id")
         let scope = request.query["scope"] ?? ""
         let isLocal = scope != "swarm" && mayUseLocal(request, access)
+        // Only this node can connect its containers. Asking the leader first would consume the request's body.
+        if isLocal, request.method == .post { return try await localRouter.respond(to: request) }
         if isLocal, await local.has(name) { return try await localRouter.respond(to: request) }
         let hasOthers = mayUseLocal(request, access) ? await isManager : true
         if scope != "local" && hasOthers {
