@@ -103,6 +103,7 @@ extension DatabaseRules {
         self.init()
         allowsSharing = task.labels?[VolumeLabel.allowsOverlap] == "true"
         keepsData = task.keepsData
+        isOneTimeCommand = task.labels?[LifetimeLabel.command] != nil
         acceptsAnyData = task.data?.acceptsAnyData == true
         choices = task.data?.choices ?? []
         stackServices = task.data?.stackServices

@@ -40,14 +40,17 @@ enum AnonymousVolumeWarnings {
         ])
     }
 
-    /// Names the services with data whose new image has declared a volume at another path, as PostgreSQL 18 does.
+    /// Names the services with data whose new image has declared a volume at another path, as PostgreSQL 18 does, unless the data
+    /// was copied there.
     ///
     /// - Parameter before: the volumes before the deployment.
     static func warnOfNewVolumes(_ changes: StackChanges, before: [VolumeSummary], _ session: Session) async {
         let updated = changes.services.filter { $0.existing != nil && !bound(to: $0.spec, among: before).isEmpty }
         guard !updated.isEmpty else { return }
         let volumes = await volumes(session).filter { volume in !before.contains { $0.name == volume.name } }
-        for spec in updated.map(\.spec) where anonymous(of: spec, among: volumes) != nil {
+        let copies = volumes.filter { volume in before.contains { $0.isCopied(toAnonymous: volume.name) } }
+        for spec in updated.map(\.spec)
+        where anonymous(of: spec, among: volumes) != nil && anonymous(of: spec, among: copies) == nil {
             session.console.warn(of: [
                 "\(spec.name ?? "") has got a new, empty anonymous volume. If its program now keeps its data there, it has started "
                     + "without the old data. 'clusterctl data \(spec.stack ?? "")' shows the paths, and 'clusterctl stack rollback "

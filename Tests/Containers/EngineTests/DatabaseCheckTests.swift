@@ -63,6 +63,49 @@ struct DatabaseCheckTests {
         await node.close()
     }
 
+    @Test func oneTimeCommandIsToldToStartNoServer() async throws {
+        let node = try await TestNode.open(try TestFolder())
+        _ = try await node.run(server("db", on: "db", node))
+        var command = try server("run", on: "db", node)
+        command.database?.isOneTimeCommand = true
+        let message = await refusal(of: command, node)
+        #expect(message.hasSuffix("SERVICE -- COMMAND'") && !message.contains("service rm"))
+        await node.close()
+    }
+
+    @Test func databaseChangesItsDataDirectoryOnlyAfterAChoice() async throws {
+        let node = try await TestNode.open(try TestFolder())
+        func database(in path: String, emptyAfter former: String? = nil, as next: String = "") throws
+            -> ContainerSpecification
+        {
+            var result = try server(
+                "db", on: "db", node, choosing: former.map { .init(of: $0, by: next, copies: false) })
+            result.command = ["--datadir=" + path]
+            return result
+        }
+        let first = try await node.run(database(in: "/var/lib/mysql/a"))
+        let top = node.engine.volumes.local.data("db")
+        try Files.createDirectories(top + "/a")
+        try Files.write(top + "/a/rows", Array("1".utf8))
+        try await node.engine.remove(first, force: true)
+
+        let outer = await refusal(of: try database(in: "/var/lib/mysql"), node)
+        #expect(outer.hasPrefix("db would start empty") && outer.contains("--empty db/a db'"))
+        let inner = await refusal(of: try database(in: "/var/lib/mysql/a/b"), node)
+        #expect(inner.contains("--empty db/a db/a/b'") && !inner.contains("--copy"))
+        let second = try await node.run(database(in: "/var/lib/mysql/a/b", emptyAfter: "db/a", as: "db/a/b"))
+        try Files.createDirectories(top + "/a/b")
+        try Files.write(top + "/a/b/rows", Array("2".utf8))
+        try await node.engine.remove(second, force: true)
+
+        let back = await refusal(of: try database(in: "/var/lib/mysql/a"), node)
+        #expect(back.hasPrefix("db would start on older files"))
+        let outside = await refusal(of: try database(in: "/outside"), node)
+        #expect(outside.contains("--empty db container:/outside'") && !outside.contains("--copy"))
+        _ = try await node.run(database(in: "/outside", emptyAfter: "db", as: "container:/outside"))
+        await node.close()
+    }
+
     @Test func databaseChangesItsVolumeOnlyAfterAChoice() async throws {
         let node = try await TestNode.open(try TestFolder())
         let rows = { (volume: String) in node.engine.volumes.local.data(volume) + "/rows" }

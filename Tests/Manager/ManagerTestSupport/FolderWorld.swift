@@ -19,6 +19,8 @@ struct FolderWorld {
     var world: World
     /// The folders and volumes on the disks, by node and name.
     var disks: [String: [String: Folder]] = [:]
+    /// The labels that nodes report for all their volumes.
+    var volumeLabels: [String: String]?
 
     init(seed: UInt64 = 3) throws {
         world = try World(seed: seed, nodes: 3)
@@ -78,7 +80,9 @@ struct FolderWorld {
         for path in orders.used { disks[node]?[path]?.isKnown = true }
         let disk = (disks[node] ?? [:]).sorted { $0.key < $1.key }
         var report = VolumeReport(
-            engineID: node, volumes: disk.filter { !NodeVolume.isFolder($0.key) }.map { NodeVolume(name: $0.key) })
+            engineID: node,
+            volumes: disk.filter { !NodeVolume.isFolder($0.key) }.map { NodeVolume(name: $0.key, labels: volumeLabels) }
+        )
         let listed = disk.filter { NodeVolume.isFolder($0) && ($1.isKnown || $1.rows > 0 && orders.probes[$0] != nil) }
         var findings: [String: FolderProbe.Finding] = [:]
         for path in orders.probes.keys {

@@ -62,7 +62,8 @@ extension ContainerEngine {
                     OtherServer(
                         container: container, source: shared.name(withPath: false),
                         hasSameSource: shared.source == theirs.source,
-                        isCopied: !(server.directories + server.otherDirectories).contains(shared)))
+                        isCopied: !(server.directories + server.otherDirectories).contains(shared),
+                        blocksCommand: server.container.specification.database?.isOneTimeCommand == true))
                 break
             }
         }

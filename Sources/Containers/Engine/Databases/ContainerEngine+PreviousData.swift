@@ -34,7 +34,7 @@ extension ContainerEngine {
     private static func isDecided(_ change: DirectoryChange, for container: ContainerRecord) -> Bool {
         if isCopiedByMount(change, in: container.specification) { return true }
         guard let choice = change.choice(among: container.specification.database?.choices ?? []) else { return false }
-        return !choice.copies || !change.isNested
+        return !choice.copies || change.canCopy
     }
 
     /// Whether the managers have the whole source copied, which fills only an empty one.
@@ -48,7 +48,7 @@ extension ContainerEngine {
             guard var rules = container.database else { return }
             if !container.name.hasPrefix(bytes: previous.slot + ".") { rules.renamedSlot = previous.slot }
             for change in changes
-            where change.choice(among: rules.choices)?.copies == true && !change.isNested
+            where change.choice(among: rules.choices)?.copies == true && change.canCopy
                 && !Self.isCopiedByMount(change, in: container)
             {
                 rules.copies.append(.init(from: change.old, to: change.new))
@@ -68,13 +68,16 @@ extension ContainerEngine {
         async -> DirectoryChange?
     {
         let container = server.container
+        if let path = run.unmountedDirectory, previous.unmountedDirectory == nil {
+            guard await hasData(old, of: server) else { return nil }
+            let new = DatabaseDirectory(source: "container:" + path, target: path)
+            return DirectoryChange(previous: previous, run: run, old: old, new: new, content: .unmounted)
+        }
         let added = run.directories.filter { !previous.directories.contains(where: $0.isSame) }
-        guard !run.directories.contains(where: old.isSame), isReported(old),
+        guard !run.directories.contains(where: old.isSame),
             let new = added.first(where: { $0.target == old.target }) ?? added.first,
             !new.isAnonymous || container.specification.volumeOwner != nil,
-            let names = await entries(of: old), !names.isEmpty,
-            // A cache writes a snapshot when it stops. An append-only file shows that its data matters.
-            !server.program.isKeyValueStore || names.contains(where: { $0.hasPrefix(bytes: "appendonly") }),
+            await hasData(old, of: server),
             let was = await identity(of: old, in: nil), await identity(of: new, in: nil)?.matches(was) == false
         else { return nil }
         let content: DirectoryChange.Content
@@ -84,7 +87,7 @@ extension ContainerEngine {
             guard NodeVolume.mounting(driver: use?.driver, options: use?.driverOptions) == nil, use?.seed?.image == nil
             else { return nil }
             content = .nothing
-        } else if let present = await entries(of: new),
+        } else if let present = await entries(of: new, besides: old),
             present.isEmpty || previous.left.contains(where: { $0.isSame(as: new) && $0.arrivedBy == arrival(of: new) })
         {
             content = present.isEmpty ? .nothing : .olderFiles
@@ -92,6 +95,13 @@ extension ContainerEngine {
             return nil
         }
         return DirectoryChange(previous: previous, run: run, old: old, new: new, content: content)
+    }
+
+    /// Whether a directory has files about which a user is asked.
+    private func hasData(_ directory: DatabaseDirectory, of server: DatabaseServer) async -> Bool {
+        guard isReported(directory), let names = await entries(of: directory), !names.isEmpty else { return false }
+        // A cache writes a snapshot when it stops. An append-only file shows that its data matters.
+        return !server.program.isKeyValueStore || names.contains { $0.hasPrefix(bytes: "appendonly") }
     }
 
     /// Whether the managers have a record of the source, in which they can store a choice.
@@ -126,6 +136,15 @@ extension ContainerEngine {
             } catch { return nil }
         }
         return names ?? nil
+    }
+
+    /// The same, without the entry that leads to another directory inside this one.
+    private func entries(of directory: DatabaseDirectory, besides inner: DatabaseDirectory) async -> [String]? {
+        let names = await entries(of: directory)
+        guard let child = inner.fullPath.after(bytes: directory.fullPath + "/")?.split(byte: "/").first else {
+            return names
+        }
+        return names?.filter { $0 != child && !$0.hasPrefix(bytes: ".") && FolderContent.isData($0) }
     }
 
     // MARK: Starts

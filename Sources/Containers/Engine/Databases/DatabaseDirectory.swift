@@ -17,6 +17,8 @@ struct DatabaseDirectory: Codable, Sendable, Equatable {
 
     /// Its path below the source.
     var path: [String] { subpath + rest }
+    /// Its source and the path below that.
+    var fullPath: String { ([source] + path).joined(separator: "/") }
     var isBind: Bool { NodeVolume.isFolder(source) }
 
     /// Its name in messages and in `volume replace`.

@@ -8,6 +8,8 @@ package struct DatabaseRules: Codable, Sendable {
     package var sharingContainers: [String] = []
     /// Whether its slot is expected to find the same data each time. False for jobs, one-time commands, restore tests and caches.
     package var keepsData = false
+    /// Whether it is a command of `stack run`.
+    package var isOneTimeCommand = false
     /// See `TaskData.acceptsAnyData`.
     package var acceptsAnyData = false
     /// See `TaskData.choices`.

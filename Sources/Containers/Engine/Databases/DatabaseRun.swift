@@ -18,6 +18,8 @@ struct DatabaseRun: Codable, Sendable, Equatable {
     /// Its volumes and bind mounts, as `SOURCE:SUBPATH:TARGET`; sorted.
     var mounts: [String]
     var directories: [DatabaseDirectory]
+    /// See `DatabaseServer.unmountedDirectory`.
+    var unmountedDirectory: String?
     var postgresVersion: String?
     var startedAt: Timestamp
     /// The directories that the database has used before. They lack its later writes.
@@ -25,8 +27,11 @@ struct DatabaseRun: Codable, Sendable, Equatable {
     /// The slot of the renamed service that this one has succeeded.
     var renamedSlot: String?
 
-    /// Whether it has another image or other mounts.
-    func differs(from other: DatabaseRun) -> Bool { imageID != other.imageID || mounts != other.mounts }
+    /// Whether it has another image, other mounts or another data directory.
+    func differs(from other: DatabaseRun) -> Bool {
+        imageID != other.imageID || mounts != other.mounts || unmountedDirectory != other.unmountedDirectory
+            || !directories.elementsEqual(other.directories) { $0.isSame(as: $1) }
+    }
 
     /// Takes over what an earlier run of the same database knows.
     mutating func follow(_ earlier: DatabaseRun) {
@@ -53,7 +58,8 @@ extension DatabaseRun {
             scope: given.usersOwner ?? service, service: service, slot: String(given.name[..<end]),
             product: String(server.program.image.split(byte: "/").last ?? ""),
             imageID: server.container.image.description,
-            mounts: mounts.sorted(), directories: server.directories, postgresVersion: server.postgresVersion,
+            mounts: mounts.sorted(), directories: server.directories, unmountedDirectory: server.unmountedDirectory,
+            postgresVersion: server.postgresVersion,
             startedAt: time, renamedSlot: given.database?.renamedSlot)
     }
 }

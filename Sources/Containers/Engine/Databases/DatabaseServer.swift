@@ -12,6 +12,8 @@ struct DatabaseServer: Sendable {
     let directories: [DatabaseDirectory]
     /// Other mounts at the usual paths, which a configuration file may name as the data directory.
     let otherDirectories: [DatabaseDirectory]
+    /// The data directory that an option or `PGDATA` names, if no mount contains it.
+    let unmountedDirectory: String?
     /// The image's `PG_MAJOR`.
     let postgresVersion: String?
 
@@ -58,6 +60,10 @@ struct DatabaseServer: Sendable {
         guard !directories.isEmpty || !otherDirectories.isEmpty else { return nil }
         self.container = container
         self.program = program
+        // PostgreSQL's `-D` may name a directory that only has its configuration.
+        unmountedDirectory = program.dataDirectory.flatMap { path in
+            (mounts.map(\.target) + ["/etc"]).contains { Files.isWithin(path, FolderPath.normalized($0)) } ? nil : path
+        }
         isKnown = program.isDatabase || program.namesServer
         postgresVersion = variables.compactMap { $0.after(bytes: "PG_MAJOR=") }.last.map(String.init)
     }

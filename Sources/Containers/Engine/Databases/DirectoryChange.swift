@@ -8,6 +8,8 @@ struct DirectoryChange {
         case nothing
         /// The files that this database has left there earlier.
         case olderFiles
+        /// Nothing, at each start: it is outside of all mounts.
+        case unmounted
     }
 
     let previous: DatabaseRun
@@ -19,11 +21,8 @@ struct DirectoryChange {
     /// Directories of one volume can only be told apart by their paths.
     private var showsPaths: Bool { old.source == new.source }
 
-    /// Whether one directory contains the other, so that the files cannot be copied.
-    var isNested: Bool {
-        let paths = [old, new].map { ([$0.source] + $0.path).joined(separator: "/") }
-        return FolderPath.overlap(paths[0], paths[1])
-    }
+    /// False if one directory contains the other, or the new one is outside of all mounts.
+    var canCopy: Bool { content != .unmounted && !FolderPath.overlap(old.fullPath, new.fullPath) }
 
     /// The user's decision about this change.
     func choice(among choices: [VolumeReplacement]) -> VolumeReplacement? {
@@ -35,12 +34,18 @@ struct DirectoryChange {
         let names = [old, new].map { $0.name(withPath: showsPaths) }
         let words = names.map { $0.contains(byte: " ") ? "\"\($0)\"" : $0 }.joined(separator: " ")
         var copying = "To take the data along, run 'clusterctl volume replace --copy \(words)'"
-        if let was = previous.postgresVersion, let next = run.postgresVersion, was != next {
+        if content == .unmounted {
+            copying =
+                "No mount contains the new directory, so each restart would delete its files. "
+                + "To keep the data, set the data directory back to \(Self.containerPath(of: old))"
+        } else if let was = previous.postgresVersion, let next = run.postgresVersion, was != next {
             copying = "PostgreSQL \(next) cannot read the files of \(was), so take the data along with a dump"
-        } else if isNested {
-            copying = "The data cannot be copied, because one directory contains the other"
+        } else if !canCopy {
+            copying =
+                "The data cannot be copied, because one directory contains the other. To keep it, go back to the previous settings. "
+                + "To take it along, put the new data directory in another volume"
         }
-        let isEmpty = content == .nothing
+        let isEmpty = content != .olderFiles
         return EngineError(
             .conflict,
             "\(run.service) would start \(isEmpty ? "empty" : "on older files") in \(describe(new)), while "
@@ -50,8 +55,12 @@ struct DirectoryChange {
     }
 
     private func describe(_ directory: DatabaseDirectory) -> String {
+        if content == .unmounted, directory == new { return "the container's own file system (\(new.target))" }
         let kind = directory.isBind ? "directory" : directory.isAnonymous ? "anonymous volume" : "volume"
-        let path = ([directory.target] + directory.rest).joined(separator: "/")
-        return "the \(kind) \(directory.name(withPath: showsPaths)) (\(path))"
+        return "the \(kind) \(directory.name(withPath: showsPaths)) (\(Self.containerPath(of: directory)))"
+    }
+
+    private static func containerPath(of directory: DatabaseDirectory) -> String {
+        ([directory.target] + directory.rest).joined(separator: "/")
     }
 }

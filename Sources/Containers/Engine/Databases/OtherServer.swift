@@ -9,6 +9,8 @@ public struct OtherServer: Sendable {
     package let hasSameSource: Bool
     /// Whether the asking container only copies these files before its start.
     package let isCopied: Bool
+    /// Whether the asking container is a command of `stack run`.
+    let blocksCommand: Bool
 
     /// The error for the asking container.
     package var refusal: EngineError {
@@ -17,6 +19,12 @@ public struct OtherServer: Sendable {
         let begin =
             "\(service ?? container.name) runs a database server on the files of \(source)"
             + (hasSameSource || isCopied ? "" : ", under another path")
+        guard !blocksCommand else {
+            return EngineError(
+                .conflict,
+                "\(begin). A second server would corrupt them. Give a command that starts no server: "
+                    + "'clusterctl stack run STACK SERVICE -- COMMAND'")
+        }
         guard !isCopied else {
             return EngineError(
                 .conflict, "\(begin), so they cannot be copied. Stop it first, for example with \(remedy)")

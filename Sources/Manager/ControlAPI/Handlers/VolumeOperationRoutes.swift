@@ -131,7 +131,11 @@ struct VolumeOperationRoutes: VolumeRecordRoutes {
         let given = try await request.decode(VolumeReplacement.self)
         try await api.update { transaction in
             let rules = try rules(transaction.snapshot)
-            for record in try rules.records(noting: given) { try transaction.put(record) }
+            let records = try rules.records(noting: given)
+            for record in records { try transaction.put(record) }
+            for nodeID in Set(records.map(\.nodeID)).sorted() {
+                try DatabaseSuccession.endDelays(on: nodeID, in: &transaction)
+            }
         }
         return HTTPResponse(.noContent)
     }

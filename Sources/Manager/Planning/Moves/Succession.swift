@@ -53,9 +53,9 @@ package enum Succession {
     @discardableResult static func handOver(from old: ClusterTask, to successor: ClusterTask, _ draft: inout Draft)
         -> Bool
     {
-        let isWaiting =
-            successor.replaces != nil && successor.status.state == .ready
-            || successor.isPrepared && DatabaseSuccession.awaits(old, successor, draft.snapshot)
+        let needsFiles = successor.isPrepared && DatabaseSuccession.awaits(old, successor, draft.snapshot)
+        if needsFiles, DatabaseSuccession.isDelayed(successor, &draft) { return false }
+        let isWaiting = successor.replaces != nil && successor.status.state == .ready || needsFiles
         let isPrepared =
             isWaiting && draft.snapshot.read(Node.self, old.nodeID ?? "", \.status.state) != .unknown
         guard isPrepared && successor.nodeID.map(draft.snapshot.isUp) == true || isReady(successor, draft) else {

@@ -1,10 +1,10 @@
 import Model
 import Platform
-import Store
+package import Store
 
 /// The managers' part in the checks that a node makes of a database server: they pass on what users have chosen, bring a renamed service
 /// to the node of its data, and stop the server that a task waits for.
-enum DatabaseSuccession {
+package enum DatabaseSuccession {
     /// The choices that a task carries.
     private static let choiceLimit = 50
 
@@ -25,6 +25,28 @@ enum DatabaseSuccession {
             data.acceptsAnyData = isRollingBackByRule(service, snapshot) ? true : nil
             data.stackServices = isDatabase ? stackServices(of: service, snapshot) : nil
         }
+    }
+
+    /// Ends the restart delay of the tasks that a node has rejected, or is about to, without knowing the newest choice of a user.
+    package static func endDelays(on nodeID: String, in transaction: inout Transaction) throws {
+        for var task in transaction.snapshot.tasks(onNode: nodeID)
+        where task.desiredState == .ready && task.notBefore != nil && !task.isPrepared {
+            var next = task
+            prepare(&next, on: nodeID, transaction.snapshot)
+            guard next.data?.choices != task.data?.choices else { continue }
+            (task.notBefore, task.quickEnds) = (transaction.now, nil)
+            try transaction.put(task)
+        }
+    }
+
+    /// Whether a task is still in its restart delay. The server that it waits for runs until that ends.
+    static func isDelayed(_ task: ClusterTask, _ draft: inout Draft) -> Bool {
+        guard task.desiredState == .ready, let notBefore = task.notBefore,
+            let service = draft.snapshot.get(Service.self, task.serviceID),
+            StartGate.isAhead(notBefore, of: task, in: service, draft.now)
+        else { return false }
+        draft.wake(service.id, at: notBefore)
+        return true
     }
 
     /// The data of a database that has left the stack, for a new one that may be the same under another name. Only that node can tell.
@@ -74,7 +96,7 @@ enum DatabaseSuccession {
                 old.desiredState <= .running, task.data?.stackServices?.contains(old.serviceName) == false,
                 task.data?.choices?.contains(where: \.copies) == true,
                 var renamed = draft.snapshot.get(Service.self, old.serviceID), renamed.spec.stack == service.spec.stack,
-                !renamed.spec.isStopped
+                !renamed.spec.isStopped, !isDelayed(task, &draft)
             else { continue }
             renamed.spec.isStopped = true
             draft.put(renamed)

@@ -21,6 +21,8 @@ public struct VolumeSummary: Codable, Sendable, Equatable {
     public var warning: String?
     /// Nil from a leader of an earlier version, and outside of the list of volumes.
     public var usage: VolumeUsage?
+    /// The places to which `volume replace --copy` takes its files, as the user has named them; nil for none.
+    public var copyTargets: [String]?
 
     public init(_ record: ClusterVolume, status: String, users: [String]) {
         name = record.volume.name
@@ -32,6 +34,13 @@ public struct VolumeSummary: Codable, Sendable, Equatable {
         self.users = users
         slots = record.slots
         labels = record.volume.labels
+        let targets = (record.replacements ?? []).filter(\.copies).map(\.next)
+        copyTargets = targets.isEmpty ? nil : targets
+    }
+
+    /// Whether a user has chosen to copy its files to an anonymous volume. Messages name that by its first 12 digits.
+    public func isCopied(toAnonymous name: String) -> Bool {
+        copyTargets?.contains { $0 == name || $0 == name.prefix(12) } == true
     }
 
     /// `node` lists the nodes that it is attached to.
@@ -54,6 +63,7 @@ public struct VolumeSummary: Codable, Sendable, Equatable {
         case copies = "Copies"
         case warning = "Warning"
         case usage = "Usage"
+        case copyTargets = "CopyTargets"
     }
 }
 

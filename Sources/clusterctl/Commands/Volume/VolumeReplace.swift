@@ -12,7 +12,10 @@ enum VolumeReplace: Command {
             .init("NEW", "The volume or folder that the next deployment names"),
         ],
         options: [
-            .flag("copy", "Copy the files to NEW before the first task starts with it. NEW must be empty"),
+            .flag(
+                "copy",
+                "Copy the files to NEW before the first task starts with it. NEW must be empty, or have a database's older files"
+            ),
             .flag("empty", "Copy nothing. Tasks start with what NEW has"),
         ],
         notes: [

@@ -21,6 +21,7 @@ struct DatabaseSuccessionTests {
             let rules = OperationRules(view: AccessView(whole: transaction.snapshot), now: transaction.now)
             for record in try rules.records(noting: .init(of: former, by: next, copies: true)) {
                 try transaction.put(record)
+                try DatabaseSuccession.endDelays(on: record.nodeID, in: &transaction)
             }
         }
     }
@@ -29,6 +30,7 @@ struct DatabaseSuccessionTests {
         throws
     {
         var test = try FolderWorld()
+        test.volumeLabels = [StackLabel.name: "shop"]
         try add("db", on: node, to: &test)
         try test.world.remove("db")
         try choose("db", "database", &test)
@@ -36,6 +38,56 @@ struct DatabaseSuccessionTests {
         let task = try #require(test.world.running("database").first)
         #expect(task.nodeID == node && task.data?.stackServices == ["database"])
         #expect(task.data?.choices == [.init(of: "db", by: "database", copies: true)])
+    }
+
+    @Test func choiceEndsTheRestartDelayOfARejectedTask() throws {
+        var test = try FolderWorld()
+        try add("db", on: "node2", to: &test)
+        try add("database", on: "node2", to: &test)
+        let (id, now) = (try #require(test.world.running("database").first).id, test.world.now)
+        try test.world.change(ClusterTask.self, id) {
+            $0.desiredState = .ready
+            $0.status = TaskStatus(timestamp: now, state: .rejected)
+            ($0.notBefore, $0.quickEnds) = (now + .seconds(60), 7)
+        }
+        try choose("db", "database", &test)
+        let task = try #require(test.world.snapshot.get(ClusterTask.self, id))
+        #expect(task.notBefore == now && task.quickEnds == nil)
+    }
+
+    @Test func renamedServerRunsUntilItsSuccessorIsDue() throws {
+        var test = try FolderWorld()
+        try add("db", on: "node2", to: &test)
+        try add("database", on: "node2", to: &test)
+        let old = try #require(test.world.running("db").first)
+        let (id, now) = (try #require(test.world.running("database").first).id, test.world.now)
+        try test.world.change(ClusterTask.self, id) { task in
+            task.desiredState = .ready
+            task.status = TaskStatus(timestamp: now, state: .ready)
+            task.status.containerStatus = .init(containerID: "new")
+            task.status.containerStatus?.awaitedTask = old.id
+            task.notBefore = now + .seconds(1)
+            task.changeData {
+                $0.stackServices = ["database"]
+                $0.choices = [.init(of: "db", by: "database", copies: true)]
+            }
+        }
+        let service = try #require(test.world.snapshot.get(Service.self, "database"))
+        for (time, isDue) in [(now, false), (now + .seconds(1), true)] {
+            var draft = Draft(test.world.snapshot, now: time, monotonic: .zero, identifiers: test.world.ids)
+            DatabaseSuccession.stopRenamed(for: service, &draft)
+            #expect(draft.snapshot.get(Service.self, "db")?.spec.isStopped == isDue)
+        }
+    }
+
+    @Test func summaryNamesTheAnonymousVolumeThatGetsACopy() throws {
+        var test = try FolderWorld()
+        try add("db", on: "node2", to: &test)
+        try choose("db", String(repeating: "a", count: 12), &test)
+        let record = try #require(test.world.snapshot.volume("db", on: "node2"))
+        let summary = VolumeSummary(record, status: "ok", users: [])
+        #expect(summary.isCopied(toAnonymous: String(repeating: "a", count: 64)))
+        #expect(!summary.isCopied(toAnonymous: String(repeating: "b", count: 64)))
     }
 
     @Test func choiceWithinAVolumeIsKeptUntilTheOppositeOneIsMade() throws {
