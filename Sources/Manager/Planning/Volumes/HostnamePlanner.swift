@@ -48,12 +48,13 @@ enum HostnamePlanner {
         }
         let volumes = volumes(of: task, on: node, draft)
         guard !volumes.isEmpty else { return }
+        let former = slotBeforeRename(of: task, on: node, volumes, draft.snapshot)
         // Not the container's short ID, which would soon stand for two containers. A name of only digits does not resolve.
-        let name =
-            nameBeforeRename(of: task, on: node, volumes, draft.snapshot)
-            ?? "a" + String(Digest.hex(Digest.sha256("hostname \(task.id)")).prefix(11))
+        let name = former?.hostname ?? "a" + String(Digest.hex(Digest.sha256("hostname \(task.id)")).prefix(11))
         task.changeData { $0.hostname = name }
         record(name, of: task, on: node, volumes, &draft)
+        // No other slot may get the name, not even the former one.
+        if let former { draft.delete(former) }
     }
 
     /// Deletes the names of removed services whose volumes and backups are gone.
@@ -106,15 +107,27 @@ enum HostnamePlanner {
         return names.sorted()
     }
 
-    /// The name that the same program had on the same data, in a service that was removed.
-    private static func nameBeforeRename(
+    /// The slot of a removed service that ran the same program on the same data as a whole. Unrelated services share log directories.
+    private static func slotBeforeRename(
         of task: ClusterTask, on node: NodeDescription, _ volumes: [String], _ snapshot: Snapshot
-    ) -> String? {
+    ) -> SlotHostname? {
         let program = program(of: task, on: node)
-        let sources = Set(volumes).union((task.data?.copies ?? [:]).values)
-        return snapshot.all(SlotHostname.self) {
-            $0.program == program && !sources.isDisjoint(with: $0.volumes) && snapshot.service(ofSlot: $0.slot) == nil
-        }.max { ($0.updatedAt, $0.id) < ($1.updatedAt, $1.id) }?.hostname
+        let mounts = task.dataMounts(nodeID: task.nodeID ?? "", node)
+        let sources = Set(
+            volumes.map { name in
+                mounts.filter { $0.name == name }.compactMap { task.data?.copies?[$0.mount.target] }.first ?? name
+            })
+        // A service that is renamed within its stack cannot take these along.
+        let isAnonymous = { (name: String) -> Bool in
+            guard let stack = task.labels?[StackLabel.name] else { return false }
+            return snapshot.volumes(named: name).contains {
+                $0.volume.owner != nil && $0.volume.labels?[StackLabel.name] == stack
+            }
+        }
+        return snapshot.all(SlotHostname.self) { row in
+            row.program == program && sources.isSubset(of: row.volumes) && snapshot.service(ofSlot: row.slot) == nil
+                && Set(row.volumes).subtracting(sources).allSatisfy(isAnonymous)
+        }.max { ($0.updatedAt, $0.id) < ($1.updatedAt, $1.id) }
     }
 
     private static func program(of task: ClusterTask, on node: NodeDescription) -> String {

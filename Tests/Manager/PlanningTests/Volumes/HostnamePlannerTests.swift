@@ -94,6 +94,41 @@ struct HostnamePlannerTests {
         #expect(names("store", in: world).count == 1 && (names("store", in: world) == first) == isSame)
     }
 
+    @Test(arguments: [["other", "logs"], ["logs"], ["data", "logs", "other"]])
+    func serviceWithOnlyAPartOfTheDataInCommonGetsItsOwnName(volumes: [String]) throws {
+        var world = try upgraded()
+        try world.deploy("db", volumes: ["data", "logs"])
+        let first = names("db", in: world)
+        try world.remove("db")
+        try world.deploy("store", volumes: volumes)
+        #expect(names("store", in: world).count == 1 && names("store", in: world) != first)
+        #expect([world.snapshot.get(SlotHostname.self, "db.1")?.hostname] == first)
+    }
+
+    @Test func nameIsInheritedByOneSlotOnly() throws {
+        var world = try upgraded()
+        try world.deploy("db", volumes: ["logs"])
+        let first = names("db", in: world)
+        try world.remove("db")
+        for id in ["a", "b", "db"] { try world.deploy(id, volumes: ["logs"]) }
+        #expect(names("a", in: world) == first)
+        #expect(Set(["a", "b", "db"].flatMap { names($0, in: world) }).count == 3)
+    }
+
+    @Test(arguments: ["shop", "blog"]) func anonymousVolumeCountsAsDataOnlyForAnotherStack(stack: String) throws {
+        var world = try upgraded()
+        let shop = [StackLabel.name: "shop"]
+        try world.deploy("db", volumes: ["data"], labels: shop)
+        let first = names("db", in: world)
+        let anonymous = NodeVolume(name: "0123456789abcdef", owner: "db.1", labels: shop)
+        try world.report([NodeVolume(name: "data"), anonymous], from: world.nodes("db")[0])
+        try world.settle()
+        try #require(world.snapshot.get(SlotHostname.self, "db.1")?.volumes == [anonymous.name, "data"])
+        try world.remove("db")
+        try world.deploy("store", volumes: ["data"], labels: [StackLabel.name: stack])
+        #expect(names("store", in: world).count == 1 && (names("store", in: world) == first) == (stack == "shop"))
+    }
+
     @Test func nameIsDeletedWithTheLastBackupOfItsVolume() throws {
         var world = try upgraded()
         try world.deploy("db", volumes: ["data"])
