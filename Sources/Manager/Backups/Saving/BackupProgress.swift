@@ -150,14 +150,22 @@ struct BackupProgress {
             guard let first = lacking.first, !earlier.contains(where: { $0.id == first.nodeID }) else { continue }
             let reason =
                 lacking.compactMap { failed[$0.id]?.reason }.first ?? "it was moved or replaced during the backup"
-            failures.append(
-                .init("\(VolumeWait.names(lacking)) on \(first.hostname): \(reason)", volumeIDs: lacking.map(\.id)))
+            let message = "\(VolumeWait.names(lacking)) on \(first.hostname): \(reason)"
+            failures.append(.init(message + advice(on: lacking, selection), volumeIDs: lacking.map(\.id)))
         }
         if let id = backup.volumeID, count == 0, failures.isEmpty {
             failures.append(
                 .init("\(id.cut(byte: "/").after ?? ""): it was removed during the backup", volumeIDs: [id]))
         }
         return failures
+    }
+
+    /// A missing volume stays in the records after its services are removed, because its disk may only be unmounted. It fails every backup.
+    private func advice(on records: [ClusterVolume], _ selection: BackupSelection) -> String {
+        let unused = records.filter { $0.state == .missing && selection.services.uses(of: $0).isEmpty }
+        guard let record = unused.first else { return "" }
+        return ". No service uses it any more. If its data was moved or is not needed, run "
+            + "'clusterctl volume rm --node \(record.hostname) \(record.volume.shortName)'"
     }
 
     /// See `ClusterBackup.leftOut`.
