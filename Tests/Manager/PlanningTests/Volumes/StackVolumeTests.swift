@@ -336,9 +336,10 @@ import Testing
             try $0.put(AccessToken(id: "red", createdAt: .zero, name: "red", hash: "red", policy: policy))
         }
         try world.report([NodeVolume(name: "shop_data", labels: labels)], from: "node2")
-        let notes = check(mount("shop_data"), in: world).notes(after: world.snapshot)
+        let (own, external) = (mount("shop_data"), mount("shop_data", isExternal: true))
+        let notes = ServiceWarnings.all(for: check(own, in: world).service, after: nil, world.snapshot)
         #expect(notes.map { $0.hasPrefix("the volume shop_data exists on node2") } == (labels == stack ? [] : [true]))
-        #expect(check(mount("shop_data", isExternal: true), in: world).notes(after: world.snapshot).isEmpty)
+        #expect(ServiceWarnings.all(for: check(external, in: world).service, after: nil, world.snapshot).isEmpty)
     }
 
     @Test(arguments: [("/srv/db:/data", true), ("/srv/db:/data:ro", false), ("data:/data", false)])
