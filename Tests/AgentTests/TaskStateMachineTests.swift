@@ -266,6 +266,15 @@ struct TaskStateMachineTests {
         #expect(next.status.state == .failed && next.restartDelay == nil)
     }
 
+    @Test func loadOfWhichTheNodeHasLostItsRecordIsReportedAsLost() {
+        var task = machine().task
+        task.changeData { $0.load = "load" }
+        task.status.state = .starting
+        var machine = TaskStateMachine(task, containerID: "c1")
+        #expect(machine.handle(.assign(task)) == [.report])
+        #expect(machine.status.state == .failed && machine.status.reason == .lost)
+    }
+
     @Test func taskFailsWithACommandAfterItsStart() {
         var machine = primed()
         #expect(machine.handle(.primed("post_start: 'x' exited with code 3")) == [.stop])

@@ -321,6 +321,9 @@ struct TaskStateMachine: Sendable, Equatable {
         case .ready:
             guard task.desiredState >= .running else { return [] }
             return become(.starting, "starting", at: now) + step(at: now)
+        case .starting where task.data?.load != nil && !holdsSandbox:
+            // The node has lost its record of the task in a power cut.
+            return become(.failed, "started", error: LostContainer.whileDown, reason: .lost, at: now) + step(at: now)
         case .starting:
             return withheld(.failed, at: now) ?? begin(.start)
         case .running:

@@ -33,6 +33,8 @@ extension Worker {
                 return try await run(hook, BackupLabel.load, in: task, atMost: DumpLoad.timeLimit)
             } catch let error as EngineError where error.code == .runtime && loop.time.monotonic < end {
                 try await loop.time.pause(for: Self.loadPause)
+            } catch let error as EngineError where error.code == .notFound {
+                throw EngineError(.notFound, "\(BackupLabel.load) was interrupted: \(error)")
             }
         }
     }

@@ -85,7 +85,7 @@ struct FolderStep: Sendable {
     /// Whether the content that a restore has replaced still exists. If it has replaced nothing, an empty directory stands for that.
     func prepareUndo(of restore: ClusterVolume.Restore) async throws -> Bool {
         let (folder, entry) = (try await folder, folders.store[path])
-        let previous = folder.asidePath(at: restore.time)
+        let previous = folder.asidePath(at: restore.setAsideAt)
         guard entry?.arrivedBy == restore.operationID, entry?.wasEmpty == true, kind == .directory, folder.kind != nil
         else {
             return Files.exists(previous)
@@ -113,7 +113,7 @@ struct FolderStep: Sendable {
             }
         }
         if case .undo(let restores) = operation.kind, let restore = restores[path] {
-            let previous = try await folder.asidePath(at: restore.time)
+            let previous = try await folder.asidePath(at: restore.setAsideAt)
             try await folder.install(previous)
             rmdir(previous)
             await folders.store.change { $0[previous] = nil }

@@ -7,6 +7,10 @@ package import Store
 package struct RestoreLoads {
     package private(set) var operations: [VolumeOperation]
     package private(set) var warnings: [String] = []
+    /// The names of the volumes and directories that are rebuilt from dumps.
+    private(set) var rebuilt: Set<String> = []
+    /// See `VolumeOperation.unfinishedRestores`.
+    private var unfinished: [Timestamp] = []
     private let snapshot: Snapshot
     private let request: OperationRequest
     private let scope: BackupScope
@@ -35,6 +39,9 @@ package struct RestoreLoads {
             }
         }
         for database in databases { try add(database) }
+        for index in self.operations.indices where !unfinished.isEmpty {
+            self.operations[index].unfinishedRestores = unfinished
+        }
         let judged = Set(databases.flatMap(\.places).compactMap(\.row?.id))
         warnings += restored.filter { [.command, .live].contains($0.method) && !judged.contains($0.id) }.map {
             "the backup read \($0.displayName) while its tasks were running. The files may be from different moments"
@@ -75,10 +82,17 @@ package struct RestoreLoads {
                 )
             }
         }
-        guard isComplete, isMeant, snapshot.volumesWithLoads.contains(where: { $0.hasLoad(of: database.slot) }),
-            let index = operation(for: restored[0])?.index
+        guard isComplete, isMeant, let index = operation(for: restored[0])?.index,
+            let earlier = pendingLoad(of: database, on: operations[index].targetID)
         else { return }
         operations[index].cancelledLoads = (operations[index].cancelledLoads ?? []) + [database.slot]
+        unfinished += [earlier.restoredAt].compactMap(\.self)
+    }
+
+    private func pendingLoad(of database: DatabaseRestore, on nodeID: String) -> DumpLoad? {
+        // The tasks of a global service have a load on each node.
+        snapshot.volumesWithLoads.filter { !database.service.spec.isGlobal || $0.nodeID == nodeID }
+            .flatMap { $0.loads ?? [] }.first { $0.slot == database.slot }
     }
 
     private mutating func refuse(_ database: DatabaseRestore, unless isChosen: Bool) throws(Refusal) {
@@ -109,8 +123,14 @@ package struct RestoreLoads {
                 throw Refusal(
                     .invalid, "\(snapshot.hostname(of: nodeID)) cannot load a dump. Upgrade clusterd there first")
             }
-            operations[index].loads = (operations[index].loads ?? []) + [database.load(storedOn: name)]
+            var load = database.load(storedOn: name)
+            if let earlier = pendingLoad(of: database, on: nodeID) {
+                load.followsUnfinishedLoad = earlier.hasReplacedData ? true : nil
+                unfinished += [earlier.restoredAt].compactMap(\.self)
+            }
+            operations[index].loads = (operations[index].loads ?? []) + [load]
         }
+        rebuilt.formUnion(database.replaced.map(\.name))
         warnings += [database.warning].compactMap(\.self)
         guard !database.replaced.isEmpty else { return }
         warnings.append(
@@ -133,10 +153,6 @@ package struct RestoreLoads {
         operation(for: other).flatMap { snapshot.volume(place.name, on: operations[$0.index].targetID) }?.state
             == .present
     }
-}
-
-extension ClusterVolume {
-    func hasLoad(of slot: String) -> Bool { loads?.contains { $0.slot == slot } == true }
 }
 
 extension VolumeOperation {

@@ -145,9 +145,10 @@ package struct BackupOverview {
                 return
                     "all backups are suspect: \(damage.message). 'clusterctl backup run' repairs the target if it can"
             }
-            return
-                "the backup of \(damage.subject) cannot be restored: \(damage.message). 'clusterctl backup run' repairs "
-                + "the target if it can"
+            let fact = "the backup of \(damage.subject) cannot be restored: \(damage.message)"
+            // A repair reads the volume again, so it cannot help one that waits for this backup.
+            let isAwaited = !snapshot.all(ClusterVolume.self) { $0.awaitedBackup == newest.id }.isEmpty
+            return isAwaited ? fact : "\(fact). 'clusterctl backup run' repairs the target if it can"
         }
     }
 

@@ -11,6 +11,8 @@ package struct RestorePlan {
     package private(set) var operations: [VolumeOperation] = []
     private let backupID: String
     private var warnings: [String] = []
+    /// The places of the scope that keep their data, because the backup does not have them.
+    private var kept: [ClusterVolume] = []
 
     /// Restores one volume. On another node, the other volumes of its tasks come with it.
     init(_ backup: VolumeBackup, _ request: OperationRequest, _ rules: OperationRules) throws {
@@ -53,7 +55,9 @@ package struct RestorePlan {
         }
         // A previous place needs no data of its own once its backup goes to the current one.
         let covering = { (backup: ClusterBackup) in rows(backup) + targets.rows(for: rows(backup)) }
-        guard let backup = chosen ?? candidates.last(where: { Self.hasAll(of: places, $0, covering($0)) }) else {
+        let needed = places.filter { !selection.excludes($0) && $0.volume.mounting == nil }
+        guard let backup = chosen ?? candidates.last(where: { Self.hasAll(of: needed, in: scope, $0, covering($0)) })
+        else {
             throw Refusal(
                 .invalid,
                 "no backup has all data of \(title). With '--backup \(newest.id)', the plan shows what the newest one lacks"
@@ -73,8 +77,7 @@ package struct RestorePlan {
         warnOfNewPlaces(in: snapshot)
         warnOfEarlierBackups(in: snapshot)
         let saved = covering(backup)
-        let kept = places.filter { record in view.shows(record) && !saved.contains { $0.isOf(record) } }
-        warnings += kept.map { "\($0.volume.shortName) on \($0.hostname) is not in the backup, and is not restored" }
+        kept = places.filter { record in view.shows(record) && !saved.contains { $0.isOf(record) } }
     }
 
     /// Restores these volumes of one backup.
@@ -98,11 +101,22 @@ package struct RestorePlan {
     }
 
     /// Whether a backup has saved these rows itself, and has not skipped one of the places.
-    private static func hasAll(of places: [ClusterVolume], _ backup: ClusterBackup, _ rows: [VolumeBackup]) -> Bool {
+    ///
+    /// A backup of the cluster or of the scope's stack lacks only what it has failed to save. Other places are newer than it, or the
+    /// stack only reads them.
+    private static func hasAll(
+        of places: [ClusterVolume], in scope: BackupScope, _ backup: ClusterBackup, _ rows: [VolumeBackup]
+    ) -> Bool {
         let lacking = places.filter { record in !rows.contains { $0.isOf(record) } }
         let failedNames = backup.failures.flatMap(\.volumeIDs).map { String($0.cut(byte: "/").after ?? "") }
-        return rows.allSatisfy { $0.backupID == backup.id }
-            && (backup.isWhole ? !lacking.contains { failedNames.contains($0.volume.name) } : lacking.isEmpty)
+        let earlier = rows.filter { $0.backupID != backup.id }
+        let hasFailed = (lacking.map(\.volume.name) + earlier.map(\.volume.name)).contains(where: failedNames.contains)
+        let stacks =
+            scope.stack.map { [$0] }
+            ?? rows.flatMap { $0.uses ?? [] }.filter { $0.service.lowercased() == scope.service?.lowercased() }
+            .compactMap(\.stack)
+        if let stack = backup.stack, stacks.contains(stack) { return !hasFailed }
+        return earlier.isEmpty && (backup.isWhole ? !hasFailed : lacking.isEmpty)
     }
 
     /// Volumes with the same two nodes share an operation, so that their tasks stop once and never run with a part of the data.
@@ -166,6 +180,7 @@ package struct RestorePlan {
         let loads = try RestoreLoads(operations, request, scope: scope, former: former, rules)
         operations = loads.operations
         warnings = loads.warnings + warnings
+        kept.removeAll { loads.rebuilt.contains($0.volume.name) }
     }
 
     /// The operations as the API shows them, with anonymous volumes under their paths. The last one has the warnings.
@@ -180,6 +195,9 @@ package struct RestorePlan {
             }
             return summary
         }
+        let warnings =
+            self.warnings
+            + kept.map { "\($0.volume.shortName) on \($0.hostname) is not in the backup, and is not restored" }
         if !warnings.isEmpty, let last = summaries.indices.last {
             let more = warnings.count - Self.warningLimit
             summaries[last].warnings = warnings.prefix(Self.warningLimit) + (more > 0 ? ["and \(more) more"] : [])

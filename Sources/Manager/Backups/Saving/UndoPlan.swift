@@ -23,7 +23,8 @@ struct UndoPlan {
             record.id == named?.id ?? record.id
                 && scope.includes(record.volume, slots: record.slots, uses: services.savedUses(of: record))
         }
-        guard let time = candidates.compactMap(\.lastRestore?.time).max() else {
+        let last = candidates.compactMap(\.lastRestore).max { ($0.replacedAt, $0.time) < ($1.replacedAt, $1.time) }
+        guard let time = last?.time else {
             let subject = (named?.title ?? scope.title).map { " of \($0.prefix(300))" } ?? ""
             throw Refusal(
                 .notFound,
@@ -31,8 +32,14 @@ struct UndoPlan {
             )
         }
         restoredAt = time
-        let chosen = candidates.filter { $0.lastRestore?.time == time }
-        others = restored.filter { record in record.lastRestore?.time == time && !chosen.contains(record) }
+        let together = restored.filter { $0.lastRestore?.time == time }
+        let wanted = together.filter { candidates.contains($0) }
+        // An undo ends a pending load. The database must not start on the files that this has left.
+        let loading = view.snapshot.volumesWithLoads.flatMap { $0.loads ?? [] }.map(\.slot).filter { slot in
+            wanted.contains { $0.slotsAndOwner.contains(slot) }
+        }
+        let chosen = together.filter { wanted.contains($0) || $0.slotsAndOwner.contains(where: loading.contains) }
+        others = together.filter { !chosen.contains($0) }
         operations = try Dictionary(grouping: chosen, by: \.nodeID).sorted { $0.key < $1.key }.map {
             try rules.undo($0.value, on: $0.key)
         }

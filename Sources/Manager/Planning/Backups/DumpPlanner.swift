@@ -8,7 +8,12 @@ package import Store
 enum DumpPlanner {
     static func plan(_ draft: inout Draft) {
         for var record in draft.snapshot.volumesWithLoads where record.awaitedBackup == nil {
-            let loads = (record.loads ?? []).compactMap { advance($0, on: record.nodeID, &draft) }
+            let loads = (record.loads ?? []).compactMap { [record] given -> DumpLoad? in
+                var load = given
+                // The recovery of a cluster stores its loads before any restore begins.
+                load.restoredAt = load.restoredAt ?? record.lastRestore?.time ?? draft.now
+                return advance(load, on: record.nodeID, &draft)
+            }
             record.loads = loads.isEmpty ? nil : loads
             draft.put(volume: record)
         }
@@ -25,10 +30,26 @@ enum DumpPlanner {
         for var load in operation.loads ?? [] {
             guard var record = draft.snapshot.volume(load.volume, on: operation.targetID) else { continue }
             if let error = operation.error { load.block(because: "its restore has failed: \(error). Fix the cause") }
-            load.restoredAt = operation.createdAt
+            load.restoredAt = operation.restoreTime
             record.loads = (record.loads ?? []) + [load]
             draft.put(volume: record)
         }
+    }
+
+    /// The restore that an undo takes back after this operation; nil if there is no previous data. What an unfinished restore has
+    /// left is never the previous data.
+    static func restore(of record: ClusterVolume, by operation: VolumeOperation, _ snapshot: Snapshot)
+        -> ClusterVolume.Restore?
+    {
+        guard let times = operation.unfinishedRestores else { return .init(by: operation) }
+        if var first = record.lastRestore, times.contains(first.time) {
+            first.time = operation.restoreTime
+            first.replacedAt = operation.createdAt
+            return first
+        }
+        let loads = snapshot.volumesWithLoads.filter { $0.nodeID == record.nodeID }.flatMap { $0.loads ?? [] }
+        let isLeftOver = loads.contains { $0.hasReplacedData && record.slotsAndOwner.contains($0.slot) }
+        return isLeftOver ? nil : .init(by: operation)
     }
 
     /// - Returns: nil when the dump is loaded.
@@ -43,8 +64,12 @@ enum DumpPlanner {
         for var task in loading where isLoaded || task.status.state.isTerminal {
             let hasStarted = task.status.containerStatus?.exitCode != nil
             if !isLoaded, load.obstacle == nil, hasStarted || [.failed, .orphaned].contains(task.status.state) {
-                let cause = task.status.error ?? "its task was stopped"
-                load.block(because: "its dump was not loaded: \(cause.prefix(500)). Fix the cause")
+                let cause = (task.status.error ?? "its task was stopped").prefix(500)
+                if task.status.reason == .lost || task.status.state != .failed {
+                    load.block(because: "the load of its dump was interrupted: \(cause). Check its node")
+                } else {
+                    load.block(because: "its dump was not loaded: \(cause). Fix the cause")
+                }
             }
             task.changeData { $0.load = nil }
             draft.put(task)
@@ -100,8 +125,10 @@ enum DumpPlanner {
         }
         var volumes = records.map(\.volume)
         for index in volumes.indices { volumes[index].size = 0 }
-        let operation = VolumeOperation(
+        var operation = VolumeOperation(
             id: draft.newID(), .recovery(backups: [:]), volumes, from: nodeID, to: nodeID, at: draft.now)
+        // It belongs to the restore of the dump, so one command undoes both.
+        operation.unfinishedRestores = load.restoredAt.map { [$0] }
         draft.put(operation)
         load.operationID = operation.id
     }

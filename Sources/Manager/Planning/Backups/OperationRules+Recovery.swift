@@ -63,7 +63,7 @@ extension OperationRules {
         let restores = Dictionary(records.compactMap { record in record.lastRestore.map { (record.volume.name, $0) } })
         { $1 }
         // The names of directories that are set aside differ only in their seconds.
-        let time = restores.values.reduce(now) { max($0, $1.time + .seconds(1)) }
+        let time = restores.values.reduce(now) { max($0, $1.replacedAt + .seconds(1)) }
         return VolumeOperation(
             id: identifiers.next(), .undo(restores: restores), (records + inside).map(\.volume), from: nodeID,
             to: nodeID, at: time)

@@ -122,15 +122,12 @@ enum OperationPlanner {
     /// Records which restore can be undone. The previous content of a directory includes that of the directories inside it.
     private static func noteRestore(_ operation: VolumeOperation, _ draft: inout Draft) {
         let names = operation.volumes.map(\.name)
-        // Emptying a database's files belongs to the restore of its dump, so one command undoes both.
-        let load = draft.snapshot.volumesWithLoads.flatMap { $0.loads ?? [] }.first { $0.operationID == operation.id }
-        let restore = ClusterVolume.Restore(operationID: operation.id, time: load?.restoredAt ?? operation.createdAt)
         for var record in names.compactMap({ draft.snapshot.volume($0, on: operation.targetID) }) {
             let isInside = names.contains { $0 != record.volume.name && Files.isWithin(record.volume.name, $0) }
             switch operation.kind {
             case .recovery:
                 record.awaitedBackup = nil
-                record.lastRestore = isInside ? nil : restore
+                record.lastRestore = isInside ? nil : DumpPlanner.restore(of: record, by: operation, draft.snapshot)
             case .undo:
                 record.lastRestore = nil
                 // A pending dump must not be loaded over the data that has come back.

@@ -32,8 +32,10 @@ public struct DumpLoad: Codable, Sendable, Equatable {
     public var volume: String
     /// The container paths of the mounts that must be emptied first. Their content is set aside.
     public var files: [String]
-    /// When the restore of the dump began.
+    /// The `VolumeOperation.restoreTime` of the restore of the dump.
     public var restoredAt: Timestamp?
+    /// Whether `files` hold only what an earlier, unfinished load has left. Nil for no.
+    public var followsUnfinishedLoad: Bool?
     /// The operation that is emptying `files`.
     public var operationID: String?
     /// Why the database must not start, and what a user can do. Only another restore removes it.
@@ -44,6 +46,9 @@ public struct DumpLoad: Codable, Sendable, Equatable {
         self.volume = volume
         self.files = files
     }
+
+    /// Whether the data that the database had before the restore has left its mounts.
+    public var hasReplacedData: Bool { files.isEmpty || followsUnfinishedLoad == true }
 
     /// Stops the load until a user restores the service again.
     public mutating func block(because problem: String) {
@@ -58,6 +63,7 @@ public struct DumpLoad: Codable, Sendable, Equatable {
         case volume = "Volume"
         case files = "Files"
         case restoredAt = "RestoredAt"
+        case followsUnfinishedLoad = "FollowsUnfinishedLoad"
         case operationID = "OperationID"
         case obstacle = "Obstacle"
     }

@@ -35,17 +35,25 @@ public struct ClusterVolume: ClusterObject {
     /// The restore of a backup in place. The node finds the replaced data by these values.
     public struct Restore: Codable, Sendable, Equatable {
         public var operationID: String
-        /// When it began. The operations of one command have the same time.
+        /// When it began. All volumes that one undo brings back have the same time. See `VolumeOperation.restoreTime`.
         public var time: Timestamp
+        /// The time in the name of a directory that was set aside.
+        public var setAsideAt: Timestamp
+        /// When the last operation began that has replaced the data. A repeated restore changes only this.
+        public var replacedAt: Timestamp
 
-        public init(operationID: String, time: Timestamp) {
-            self.operationID = operationID
-            self.time = time
+        public init(by operation: VolumeOperation) {
+            operationID = operation.id
+            time = operation.restoreTime
+            setAsideAt = operation.createdAt
+            replacedAt = operation.createdAt
         }
 
         enum CodingKeys: String, CodingKey {
             case operationID = "OperationID"
             case time = "Time"
+            case setAsideAt = "SetAsideAt"
+            case replacedAt = "ReplacedAt"
         }
     }
 

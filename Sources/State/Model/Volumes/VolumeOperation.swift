@@ -83,6 +83,10 @@ public struct VolumeOperation: ClusterObject {
     public var loads: [DumpLoad]?
     /// For a recovery: the slots whose earlier `DumpLoad` it ends.
     public var cancelledLoads: [String]?
+    /// For a recovery: the times of the restores that it continues or repeats, because their dumps are not loaded yet.
+    public var unfinishedRestores: [Timestamp]?
+    /// When the restore began that a recovery belongs to. An undo goes back to before it.
+    public var restoreTime: Timestamp { unfinishedRestores?.min() ?? createdAt }
     public var phase = Phase.waiting
     /// Why it has failed.
     public var error: String?

@@ -93,9 +93,12 @@ enum BackupRecover: Command {
             let (listing, operations) = (try await session.backups(), try await OperationWait.list(in: session))
             let loading = (listing.loads ?? []).filter(\.isUnderWay)
             guard listing.restoring > 0 || !loading.isEmpty else { return listing }
+            let open = operations.filter { !$0.phase.isOver }
+            // After damage, the leader waits for the repair of the index before it tries again.
+            let isPausing = open.isEmpty && listing.restoring > 0 && operations.contains { $0.error != nil }
             progress?.show(
-                operations.filter { !$0.phase.isOver }.map(\.progress) + loading.map(\.progress)
-                    + ["volumes left: \(listing.restoring)"])
+                open.map(\.progress) + loading.map(\.progress) + ["volumes left: \(listing.restoring)"]
+                    + (isPausing ? ["a restore has failed, and is tried again within a minute"] : []))
             try await Task.sleep(for: interval)
         }
     }

@@ -5,6 +5,7 @@ import TestSupport
 import Testing
 
 @testable import Backups
+@testable import ControlAPI
 @testable import Dispatcher
 @testable import Manager
 @testable import ManagerTestSupport
@@ -94,6 +95,81 @@ import Testing
         cluster.world.snapshot.tasks(ofService: "sql").first { $0.data?.load == "load" }
     }
 
+    /// Fails the task that is about to load the dump.
+    private func failLoad(_ cluster: inout BackedUpCluster, reason: TaskReason? = nil) throws {
+        var status = TaskStatus(timestamp: cluster.world.now, state: .failed, error: "no such table")
+        status.reason = reason
+        try cluster.world.change(ClusterTask.self, try #require(loadingTask(cluster)).id) { $0.status = status }
+        try cluster.world.settle()
+    }
+
+    /// Restores `sql` a minute later, up to the start of the task that loads the dump.
+    private func beginLoad(_ cluster: inout BackedUpCluster) throws {
+        cluster.world.elapsed += .seconds(60)
+        try restore(&cluster)
+        try finish(&cluster)
+        try finish(&cluster, settles: false)
+    }
+
+    /// The operation whose previous data an undo brings back, by the name of each volume.
+    private func undone(_ cluster: BackedUpCluster, only name: String? = nil) throws -> [String: String] {
+        let snapshot = cluster.world.snapshot
+        let rules = OperationRules(view: AccessView(whole: snapshot), now: cluster.world.now)
+        let plan = try UndoPlan(name.flatMap { snapshot.volumes(named: $0).first }, BackupScope(), rules)
+        guard case .undo(let restores)? = plan.operations.first?.kind else { return [:] }
+        return restores.mapValues(\.operationID)
+    }
+
+    @Test func undoAfterARepeatedRestoreGoesBackToBeforeTheFirstOne() async throws {
+        var cluster = try await cluster(Self.loading)
+        try beginLoad(&cluster)
+        let first = Dictionary(cluster.world.snapshot.operations.map { ($0.volumes[0].name, $0.id) }) { $1 }
+        try #require(first.keys.sorted() == ["dumps", "tables"])
+        try failLoad(&cluster)
+        #expect(try undone(cluster, only: "dumps") == first)
+        try beginLoad(&cluster)
+        try failLoad(&cluster)
+        try beginLoad(&cluster)
+        try cluster.world.settle()
+        #expect(try undone(cluster) == first && cluster.listing.loads == nil)
+
+        // The load has succeeded, so the next restore replaces real data.
+        try beginLoad(&cluster)
+        try cluster.world.settle()
+        let later = try undone(cluster)
+        #expect(later.count == 2 && Set(later.values).isDisjoint(with: first.values))
+    }
+
+    @Test func filesOfAFailedLoadAreNoPreviousData() async throws {
+        var cluster = try await cluster(Self.loading)
+        try beginLoad(&cluster)
+        try failLoad(&cluster)
+        // As after a restore on another node.
+        for record in cluster.world.snapshot.volumes(onNode: "node1") {
+            try cluster.world.change(ClusterVolume.self, record.id) { $0.lastRestore = nil }
+        }
+        try beginLoad(&cluster)
+        try cluster.world.settle()
+        #expect(#expect(throws: Refusal.self) { try undone(cluster) }?.code == .notFound)
+    }
+
+    @Test func loadWhoseContainerIsLostIsCalledInterrupted() async throws {
+        var cluster = try await cluster(Self.loading)
+        try beginLoad(&cluster)
+        try failLoad(&cluster, reason: .lost)
+        #expect(cluster.listing.loads?.first?.obstacle?.hasPrefix("the load of its dump was interrupted") == true)
+    }
+
+    @Test func volumeThatIsRebuiltFromADumpIsNotCalledUnrestored() async throws {
+        let world = try await cluster(Self.loading).world
+        let rules = OperationRules(view: AccessView(whole: world.snapshot), now: world.now)
+        let scope = BackupScope(service: "sql")
+        var plan = try RestorePlan(scope, from: nil, OperationRequest(), rules)
+        try plan.addLoads(OperationRequest(), scope: scope, former: nil, rules)
+        let warnings = plan.summaries(VolumeOverview(world.snapshot, nil, at: world.now)).last?.warnings
+        #expect(warnings == ["sql rebuilds tables from its dump. The current files are set aside"])
+    }
+
     @Test func filesThatWereReadWhileTheyChangedAreRestoredOnlyAsIs() async throws {
         var cluster = try await cluster(Self.dump)
         let refusal = #expect(throws: Refusal.self) { try restore(&cluster) }
@@ -126,11 +202,7 @@ import Testing
         try restore(&cluster)
         try finish(&cluster)
         try finish(&cluster, settles: false)
-        let now = cluster.world.now
-        try cluster.world.change(ClusterTask.self, try #require(loadingTask(cluster)).id) {
-            $0.status = TaskStatus(timestamp: now, state: .failed, error: "no such table")
-        }
-        try cluster.world.settle()
+        try failLoad(&cluster)
         #expect(cluster.world.nodes("sql") == [] && cluster.world.waits("sql").first?.contains("no such table") == true)
         try restore(&cluster, asIs: true)
         try finish(&cluster)

@@ -40,6 +40,17 @@ import Testing
         #expect(cluster.listing.backups.map(\.isComplete) == [true, false])
     }
 
+    @Test func noRepairIsSuggestedForAVolumeThatWaitsForTheDamagedBackup() async throws {
+        var cluster = try await damaged(isRepairable: false)
+        let fact = "the backup of data of node2 cannot be restored"
+        #expect(cluster.listing.warnings.first { $0.hasPrefix(fact) }?.hasSuffix("if it can") == true)
+        let row = try #require(cluster.world.snapshot.all(VolumeBackup.self).max { $0.createdAt < $1.createdAt })
+        try cluster.world.change(ClusterVolume.self, ClusterVolume.id("data", on: "node2")) {
+            $0.awaitedBackup = row.id
+        }
+        #expect(cluster.listing.warnings.first { $0.hasPrefix(fact) }?.hasSuffix("if it can") == false)
+    }
+
     @Test(arguments: [true, false]) func backupAfterDamageIsOKOnlyIfItCanBeReadBack(isRepairable: Bool) async throws {
         var cluster = try await damaged(isRepairable: isRepairable)
         for _ in 0..<2 {

@@ -64,6 +64,28 @@ import Testing
         #expect(named?.count == 1 && named?.first?.hasPrefix("pages of node3 gets its data of") == true)
     }
 
+    @Test func backupOfAStackHasAllDataWithoutExcludedAndLaterVolumes() async throws {
+        var cluster = try await cluster()
+        let labels = [StackLabel.name: "shop"]
+        let excluding = labels.merging([BackupLabel.exclude: "/v0"]) { $1 }
+        try cluster.world.change(Service.self, "shop_db") { $0.spec.labels = excluding }
+        try await cluster.run(stack: "shop")
+        try cluster.world.deploy("shop_new", volumes: ["later"], labels: labels, on: "node.hostname==node3")
+        let newest = try #require(cluster.world.snapshot.backups.last)
+        for scope in [shop, BackupScope(service: "shop_db")] {
+            #expect(try plan(scope, in: cluster).last?.backupID == newest.id && newest.stack == "shop")
+        }
+    }
+
+    @Test func backupOfAStackThatHasFailedToSaveAVolumeIsPassedOver() async throws {
+        var cluster = try await cluster()
+        try cluster.world.change(Node.self, "node3") { $0.status = NodeStatus(state: .down) }
+        try await cluster.run(stack: "shop")
+        try cluster.world.change(Node.self, "node3") { $0.status = NodeStatus(state: .ready) }
+        let backups = cluster.world.snapshot.backups
+        #expect(try plan(shop, in: cluster).last?.backupID == backups[0].id && backups.count == 2)
+    }
+
     @Test func teamThatMayChangeAPartOfAStackRestoresNothing() async throws {
         var cluster = try await cluster()
         let policy = AccessPolicy(rules: [.init(kind: .any, access: .write, labels: ["team=red"])])
