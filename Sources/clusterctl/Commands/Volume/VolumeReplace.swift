@@ -19,7 +19,7 @@ enum VolumeReplace: Command {
             .flag("empty", "Copy nothing. Tasks start with what NEW has"),
         ],
         notes: [
-            "Nothing changes until you deploy the service. OLD keeps its files.",
+            "The choice applies to the next task of the service. OLD keeps its files.",
             "All services that write to OLD stop during the copy.",
         ],
         examples: [.init("clusterctl volume replace --copy shop_db shop_database", "Rename a volume")])
