@@ -26,6 +26,16 @@ import Testing
                 && "\(failure?.description ?? "")\(failure?.complaint ?? "")".contains("secret") == false)
     }
 
+    @Test(.enabled(if: Program("python3").path != nil))
+    func programThatChangesFilesIsKilledWithItsParent() async throws {
+        let loop = try EventLoop(name: "programs")
+        defer { loop.stop() }
+        // 2 is PR_GET_PDEATHSIG.
+        let script = "from ctypes import *; n = c_int(); CDLL(None).prctl(2, byref(n)); print(n.value)"
+        #expect(try await Program("python3", diesWithParent: true).run("-c", script, loop: loop) == "9")
+        #expect(try await Program("python3").run("-c", script, loop: loop) == "0")
+    }
+
     @Test func fullDiskIsToldApart() async throws {
         #expect(try await failure(of: "echo 'write: No space left on device' >&2; exit 1")?.kind == .diskFull)
     }

@@ -43,7 +43,9 @@ extension ChildProcess {
             errors.finish()
             feeder.finish()
         }
-        let child = try spawn(command, loop: loop)
+        let child =
+            command.deathSignal == nil || loop.isCurrent
+            ? try spawn(command, loop: loop) : try await spawnOnThread(of: loop, command)
         onStart(child)
         let leadsSession = command.isSessionLeader
         let end: @Sendable () -> Void = {
@@ -71,6 +73,15 @@ extension ChildProcess {
         let (complaints, lostErrors) = errors.finish()
         return Output(
             status: status, stdout: collected, stderr: complaints, isTruncated: lostOutput || lostErrors)
+    }
+
+    /// The kernel sends the death signal when the spawning thread ends, and idle threads of the global executor end at any time.
+    private nonisolated(nonsending) static func spawnOnThread(of loop: EventLoop, _ command: Command) async throws
+        -> ChildProcess
+    {
+        try await withUnsafeThrowingContinuation { (continuation: UnsafeContinuation<ChildProcess, any Error>) in
+            loop.submit { continuation.resume(with: Result { try spawn(command, loop: loop) }) }
+        }
     }
 
     private nonisolated(nonsending) static func withTimeout(

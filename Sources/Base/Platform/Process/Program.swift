@@ -25,9 +25,13 @@ public struct Program: Sendable {
     public var environment: [String: String]? = ["PATH": Self.systemPath, "LC_ALL": "C"]
     public var workingDirectory: String?
     public var timeout = Self.longestRun
+    private let diesWithParent: Bool
 
-    /// - Parameter package: the Debian package that has it, if that has another name.
-    public init(_ name: String, package: String? = nil) {
+    /// - Parameters:
+    ///   - package: the Debian package that has it, if that has another name.
+    ///   - diesWithParent: for a program that changes files. If it outlived this process, it would race with the next attempt.
+    public init(_ name: String, package: String? = nil, diesWithParent: Bool = false) {
+        self.diesWithParent = diesWithParent
         self.name = name
         self.package = package ?? name
     }
@@ -56,6 +60,7 @@ public struct Program: Sendable {
         var command = ChildProcess.Command(
             try require(), arguments, environment: environment, workingDirectory: workingDirectory)
         command.isSessionLeader = true
+        if diesWithParent { command.deathSignal = SIGKILL }
         return command
     }
 

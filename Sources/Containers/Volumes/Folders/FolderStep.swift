@@ -92,7 +92,7 @@ struct FolderStep: Sendable {
         }
         try Files.createDirectories(previous)
         for program in ["chown", "chmod"] {
-            try await Program(program, package: "coreutils").run(
+            try await Program(program, package: "coreutils", diesWithParent: true).run(
                 "--reference=\(folder.path)", "--", previous, loop: folders.loop)
         }
         return true
