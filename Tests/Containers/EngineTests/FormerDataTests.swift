@@ -36,6 +36,21 @@ struct FormerDataTests {
         #expect(!hasCopy([running(writer, since: 30), running(copying, since: 20)]))
     }
 
+    @Test func workDirectoriesAreNeitherMeasuredNorCopied() async throws {
+        #expect(FolderContent.operands(toCopy: [".martlet-old-1", "lost+found", "rows"]) == ["rows"])
+        #expect(FolderContent.operands(toCopy: [".martlet-old-1", "\u{FFFD}"]) == ["."])
+        let folder = try TemporaryDirectory()
+        let loop = try EventLoop(name: "test")
+        defer { loop.stop() }
+        for name in ["old/.martlet-old-1", "new"] { try Files.createDirectories(folder.file(name)) }
+        try Files.write(folder.file("old/.martlet-old-1/rows"), Array(repeating: 1, count: 4 << 20))
+        try Files.write(folder.file("old/-rows"), Array(repeating: 1, count: 1 << 20))
+        #expect(await CopyRoom.size(of: folder.file("old"), loop: loop).map { $0 >> 20 } == 1)
+        #expect(try await CopyRoom.shortage(toCopy: folder.file("old"), to: folder.file("a/b"), loop: loop) == nil)
+        try await FolderContent(of: folder.file("new"), loop: loop).fill(from: folder.file("old"))
+        #expect(try Files.list(folder.file("new")) == ["-rows"])
+    }
+
     @Test func placeholdersOfGitDoNotPreventACopyAndOtherFilesDo() async throws {
         let folder = try TemporaryDirectory()
         let loop = try EventLoop(name: "test")

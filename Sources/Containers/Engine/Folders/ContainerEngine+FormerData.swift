@@ -2,8 +2,10 @@ import Model
 import Platform
 
 extension ContainerEngine {
-    /// Refuses a new container whose mount must get a copy, but has other files. The previous task still runs at this point.
+    /// Refuses a new container whose mount must get a copy, but has other files or too little space. The previous task still runs at
+    /// this point.
     func checkCopyTargets(of container: ContainerSpecification) async throws {
+        try await checkRoomForCopies(of: container)
         for mount in container.mounts where mount.requiresCopy == true {
             guard let former = mount.copiedFrom, let name = mount.source, let directory = directory(of: name),
                 let file = try await runOnThread(named: "volume", { try FolderContent.obstacleToCopy(in: directory) }),
@@ -15,6 +17,43 @@ extension ContainerEngine {
                 "cannot copy the data of \(mount.target) from \(former): \(name) is not empty (it has \(file)). Empty it, or run "
                     + "'clusterctl volume replace --empty \(words)' to use the files that it has. Then deploy again")
         }
+    }
+
+    private func checkRoomForCopies(of container: ContainerSpecification) async throws {
+        for mount in container.mounts {
+            guard let root = plainDirectory(of: mount) else { continue }
+            var copies: [(name: String, source: String, target: String)] = []
+            if let former = mount.copiedFrom, let source = directory(of: former),
+                try await runOnThread(named: "volume", { try FolderContent.obstacleToCopy(in: root) }) == nil
+            {
+                copies.append((former, source, root))
+            }
+            for copy in container.database?.copies ?? [] where copy.to.target == mount.target {
+                guard let source = hostPath(of: copy.from, in: nil) else { continue }
+                copies.append(
+                    (
+                        copy.from.name(withPath: true), ([source] + copy.from.path).joined(separator: "/"),
+                        ([root] + copy.to.path).joined(separator: "/")
+                    ))
+            }
+            for copy in copies {
+                guard let room = try await CopyRoom.shortage(toCopy: copy.source, to: copy.target, loop: loop) else {
+                    continue
+                }
+                throw EngineError(
+                    .conflict,
+                    "cannot copy the data of \(mount.target) from \(copy.name): it needs \(((room.needed - 1) >> 20) + 1) MiB, and the disk of "
+                        + "\(mount.source ?? root) has \(room.free >> 20) MiB free. Free some space, then deploy again")
+            }
+        }
+    }
+
+    /// The directory that a mount has or will get; nil if a driver provides it, which may grow or mount another file system.
+    private func plainDirectory(of mount: ContainerMount) -> String? {
+        guard let name = mount.volumeName else { return mount.type == "bind" ? mount.source : nil }
+        let isLocal =
+            ["", "local"].contains(mount.volume?.driver ?? "") && mount.volume?.driverOptions?.isEmpty != false
+        return (volumes.volume(name) == nil ? isLocal : volumes.isPlain(name)) ? volumes.local.data(name) : nil
     }
 
     /// Whether another container has made the copy that a mount needs, and no writer of the original has started since.

@@ -8,6 +8,8 @@ package struct FolderContent: Sendable {
     package static let lostAndFound = "lost+found"
     /// Files that keep an otherwise empty directory in a git repository.
     private static let placeholders: Set = [".gitkeep", ".keep", ".gitignore"]
+    /// The most names that one command line of `cp` gets.
+    private static let argumentLimit = 4_000
 
     let directory: String
     private let loop: EventLoop
@@ -51,7 +53,7 @@ package struct FolderContent: Sendable {
             guard try Self.obstacleToCopy(in: directory) == nil else { return }
             try await run("rm", "-rf", "--one-file-system", "--", incomplete)
             do {
-                try await run("cp", "-a", "--reflink=auto", "--no-target-directory", "--", source + "/.", incomplete)
+                try await copy(source, to: incomplete)
                 for name in Self.placeholders where Files.exists("\(directory)/\(name)") {
                     try await run("rm", "-f", "--", "\(incomplete)/\(name)")
                 }
@@ -66,7 +68,34 @@ package struct FolderContent: Sendable {
         try await run("rm", "-rf", "--one-file-system", "--", complete)
     }
 
+    /// Whether `fill` has begun a copy to a directory, and not completed it.
+    static func isBeingFilled(_ directory: String) -> Bool {
+        ["copying", "copied"].contains { Files.exists("\(directory)/\(workPrefix)\($0)") }
+    }
+
+    /// The arguments with which `cp` copies the content of its working directory.
+    ///
+    /// It can exclude nothing, and keeps hard links only within one run. If the names do not fit on its command line, or are not UTF-8,
+    /// it copies the work directories too, and `move` leaves them behind.
+    static func operands(toCopy names: [String]) -> [String] {
+        let data = names.filter(isData)
+        let canList = data.count <= argumentLimit && !data.contains { $0.unicodeScalars.contains("\u{FFFD}") }
+        return data.count < names.count && canList ? data : ["."]
+    }
+
+    /// Creates a directory with the content, owner and mode of another one.
+    private func copy(_ source: String, to target: String) async throws {
+        let operands = Self.operands(toCopy: try await runOnThread(named: "volume") { try Files.list(source) })
+        try Files.createDirectories(target, mode: 0o700)
+        var cp = Program("cp", package: "coreutils", diesWithParent: true)
+        cp.workingDirectory = source
+        if !operands.isEmpty {
+            try await cp.run(["-a", "--reflink=auto", "--target-directory=\(target)", "--"] + operands, loop: loop)
+        }
+        for program in ["chown", "chmod"] { try await run(program, "--reference=\(source)", "--", target) }
+    }
+
     private func run(_ program: String, _ arguments: String...) async throws {
-        try await Program(program, package: "coreutils").run(arguments, loop: loop)
+        try await Program(program, package: "coreutils", diesWithParent: true).run(arguments, loop: loop)
     }
 }

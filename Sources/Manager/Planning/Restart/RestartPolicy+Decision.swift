@@ -38,6 +38,13 @@ extension RestartPolicy {
         service.spec.taskTemplate.restartDelay(after: quickEnds ?? 0)
     }
 
+    /// The delay after a copy of data has failed. Each attempt stops the other writers, so a shorter delay of the service does not count.
+    static func delayOfCopy(in service: Service, after quickEnds: Int?) -> Duration {
+        var spec = service.spec.taskTemplate
+        spec.restartPolicy = nil
+        return max(spec.restartDelay(after: quickEnds ?? 0), delay(in: service, after: quickEnds))
+    }
+
     /// Whether the task ended within a minute after it could start.
     package static func endedSoon(_ task: ClusterTask) -> Bool {
         task.status.timestamp - max(task.createdAt, task.notBefore ?? task.createdAt) < RestartPolicy.quickEnd

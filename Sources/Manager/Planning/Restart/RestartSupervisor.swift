@@ -53,12 +53,14 @@ enum RestartSupervisor {
             for: service, slot: previous.slot, nodeID: previous.slot == nil ? previous.nodeID : nil, after: previous,
             like: model, &draft)
         if RestartPolicy.hasEnded(previous) {
-            if previous.specVersion == task.specVersion, RestartPolicy.endedSoon(previous) {
+            let hasFailedToCopy = previous.specVersion == task.specVersion && previous.hasFailedToCopy
+            if hasFailedToCopy || previous.specVersion == task.specVersion && RestartPolicy.endedSoon(previous) {
                 task.quickEnds = (previous.quickEnds ?? 0) + 1
                 // The move is not finished, so the service's other tasks stay where they work.
                 task.movesFrom = previous.movesFrom
             }
-            task.notBefore = draft.now + RestartPolicy.delay(in: service, after: task.quickEnds)
+            let delay = hasFailedToCopy ? RestartPolicy.delayOfCopy(in:after:) : RestartPolicy.delay(in:after:)
+            task.notBefore = draft.now + delay(service, task.quickEnds)
             if previous.specVersion == task.specVersion {
                 task.restartedAt = RestartPolicy.restarts(after: previous, in: service, at: draft.now)
             }

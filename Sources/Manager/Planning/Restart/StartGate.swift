@@ -51,7 +51,8 @@ enum StartGate {
 
     /// An instant farther away than the delay itself is from a leader whose clock ran ahead, and is not waited for.
     static func isAhead(_ notBefore: Timestamp, of task: ClusterTask, in service: Service, _ now: Timestamp) -> Bool {
-        notBefore > now && notBefore - now <= RestartPolicy.delay(in: service, after: task.quickEnds)
+        let delay = task.data?.copies == nil ? RestartPolicy.delay(in:after:) : RestartPolicy.delayOfCopy(in:after:)
+        return notBefore > now && notBefore - now <= delay(service, task.quickEnds)
     }
 
     /// The slots in which a container may still run that is to stop, also one that was given up, and until when at the latest it is

@@ -103,6 +103,8 @@ extension ClusterTask {
         status.state.isOnNode && (desiredState >= .running || status.state >= .starting)
     }
 
+    var hasFailedToCopy: Bool { status.state == .failed && data?.copies != nil && !hasHadProcess }
+
     /// Whether its container has been started. The node makes its copies before that.
     var hasHadProcess: Bool {
         status.state == .running || status.awaitsHealth || status.containerStatus?.pid != nil

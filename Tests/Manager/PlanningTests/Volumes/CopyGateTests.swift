@@ -90,6 +90,25 @@ struct CopyGateTests {
         #expect(test.world.running("worker").map(\.id) == [before[1]])
     }
 
+    @Test func failedCopyIsRepeatedLessAndLessOftenDespiteAShortRestartDelay() throws {
+        var test = try sharedDirectory()
+        test.world.broken = ["broken:1"]
+        try test.world.updateService("web") {
+            $0.taskTemplate.containerSpec?.image = "broken:1"
+            $0.taskTemplate.containerSpec?.mounts = FolderWorld.mounts(["data:/data"])
+        }
+        var delays: [Int: Duration] = [:]
+        for _ in 0..<300 {
+            try test.step()
+            for task in test.world.snapshot.tasks(ofService: "web") {
+                guard let failures = task.quickEnds, let due = task.notBefore else { continue }
+                delays[failures] = due - task.createdAt
+                #expect(task.desiredState != .running || due <= test.world.now)
+            }
+        }
+        #expect([1, 6, 7].map { delays[$0] } == [.seconds(5), .seconds(10), .seconds(20)])
+    }
+
     @Test func replicaThatReturnsAfterTheCopyJoinsItWithoutAnotherCopy() throws {
         var test = try sharedDirectory(workers: 2)
         try test.world.change(Service.self, "worker") { $0.spec.mode?.replicated?.replicas = 1 }
