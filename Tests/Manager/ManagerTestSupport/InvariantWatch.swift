@@ -140,6 +140,8 @@ struct InvariantWatch {
         }) {
             return true
         }
+        // Its volume is restored.
+        if before.operations.contains(where: { !$0.phase.isOver && $0.stops(global: task, before) }) { return true }
         guard task.status.state.isOnNode, let service = before.get(Service.self, task.serviceID) else { return true }
         if service.spec.isStopped { return true }
         guard let node = task.nodeID.flatMap({ before.get(Node.self, $0) }) else { return true }

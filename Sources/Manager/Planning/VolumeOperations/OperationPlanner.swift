@@ -44,7 +44,11 @@ enum OperationPlanner {
             if operation.phase == .waiting || operation.hasCopied && operation.isHeld != true { operation.advance() }
         }
         guard operation.phase == .stopping else { return }
-        let tasks = VolumeGroup(of: operation, snapshot).tasks
+        // The successor of a global task has its node from the start, and is held before it is assigned.
+        let globalTasks = snapshot.taskSet(onNode: operation.targetID).filter { [operation] in
+            $0.status.state >= .assigned && operation.stops(global: $0, snapshot)
+        }
+        let tasks = VolumeGroup(of: operation, snapshot).tasks + globalTasks
         for task in tasks where task.mainTask == nil { RestartSupervisor.interrupt(task, &draft) }
         if tasks.isEmpty || operation.course.origin == .backup && hasLostSource(operation, snapshot, at: draft.now) {
             operation.advance()

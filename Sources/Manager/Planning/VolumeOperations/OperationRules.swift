@@ -284,7 +284,8 @@ package struct OperationRules {
         try checkRights(forFolders: group.records.map(\.volume))
         guard view.policy?.allows(.write, .volume) == false else { return }
         guard group.records.allSatisfy({ view.allows(.write, $0) }),
-            group.services.allSatisfy({ view.allows(.write, $0) })
+            (group.services + group.globalTasks.compactMap { view.snapshot.get(Service.self, $0.serviceID) })
+                .allSatisfy({ view.allows(.write, $0) })
         else {
             throw Refusal(
                 .forbidden,

@@ -84,10 +84,15 @@ package struct VolumeGroup {
     }
 
     /// Why the tasks cannot be stopped for an operation; nil if they can.
-    var obstacle: String? { obstacle(to: records) }
+    var obstacle: String? { obstacle(to: records, stopsGlobalTasks: false) }
 
-    /// Why the tasks cannot be stopped for an operation that changes only these records; nil if they can.
-    func obstacle(to records: [ClusterVolume]) -> String? {
+    /// The tasks of global services that use the records. They have no slot, and stop only for `VolumeOperation.stops(global:_:)`.
+    var globalTasks: [ClusterTask] {
+        snapshot.taskSet(onNode: nodeID).filter { $0.isGlobal(snapshot) && $0.uses(names, on: nodeID, snapshot) }
+    }
+
+    /// Why the tasks cannot be stopped for an operation that replaces only these records, in place; nil if they can.
+    func obstacle(to records: [ClusterVolume], stopsGlobalTasks: Bool = true) -> String? {
         let names = records.map(\.volume.name)
         if let record = records.first(where: { $0.state != .present }) {
             return "the volume \(record.volume.shortName) is not on \(record.hostname) at present"
@@ -97,13 +102,9 @@ package struct VolumeGroup {
             return
                 "containers outside of services use the volume \(record.volume.shortName): \(names). Remove them first"
         }
-        let (own, description) = (Set(tasks.map(\.id)), snapshot.read(Node.self, nodeID, \.description))
-        let others = snapshot.taskSet(onNode: nodeID).filter { task in
-            !task.status.state.isTerminal && !own.contains(task.id)
-                && (task.localVolumeNames(nodeID: nodeID, description).contains(where: names.contains)
-                    || Self.mountsFolder(task, among: names))
-        }
-        return others.first.map {
+        let own = Set((tasks + (stopsGlobalTasks ? globalTasks : [])).map(\.id))
+        let users = snapshot.taskSet(onNode: nodeID).filter { $0.uses(names, on: nodeID, snapshot) }
+        return users.first { !own.contains($0.id) }.map {
             "the service \($0.serviceName) uses the same volume or a part of \(VolumeWait.names(records)), and its task cannot be "
                 + "stopped with the others. Stop or remove that service first"
         }
@@ -112,12 +113,6 @@ package struct VolumeGroup {
     /// Only the node knows whether a folder that no slot is bound to has content.
     private func isInTheWay(_ record: ClusterVolume) -> Bool {
         snapshot.counts(record) && !(record.volume.isFolder && record.slots.isEmpty && record.volume.mounting == nil)
-    }
-
-    /// Whether the task mounts a path in one of the folders, even if that does not bind it.
-    private static func mountsFolder(_ task: ClusterTask, among names: [String]) -> Bool {
-        task.spec.containerSpec?.mounts?.contains { $0.folder.flatMap { FolderPath.root(of: $0, among: names) } != nil }
-            == true
     }
 
     /// Why a node cannot take the volumes and run their tasks; nil if it can.
@@ -155,6 +150,28 @@ package struct VolumeGroup {
         return waiting.first.map {
             "\($0.slot) cannot run on \(host): \(Scheduler.objection(to: $0.task, on: load) ?? "")"
         }
+    }
+}
+
+extension VolumeOperation {
+    /// Whether it stops this task of a global service. Such a task cannot leave its node, so only an operation in place does.
+    func stops(global task: ClusterTask, _ snapshot: Snapshot) -> Bool {
+        sourceID == targetID && task.nodeID == targetID && task.isGlobal(snapshot)
+            && task.uses(volumes.map(\.name), on: targetID, snapshot)
+    }
+}
+
+extension ClusterTask {
+    fileprivate func isGlobal(_ snapshot: Snapshot) -> Bool {
+        slot == nil && mainTask == nil && snapshot.read(Service.self, serviceID) { $0.spec.mode?.global != nil } == true
+    }
+
+    /// Whether it has not ended, and mounts one of the volumes or a path in one of the folders, even if that does not bind it.
+    fileprivate func uses(_ names: [String], on nodeID: String, _ snapshot: Snapshot) -> Bool {
+        guard !status.state.isTerminal else { return false }
+        let own = localVolumeNames(nodeID: nodeID, snapshot.read(Node.self, nodeID, \.description))
+        let folders = (spec.containerSpec?.mounts ?? []).compactMap(\.folder)
+        return own.contains(where: names.contains) || folders.contains { FolderPath.root(of: $0, among: names) != nil }
     }
 }
 

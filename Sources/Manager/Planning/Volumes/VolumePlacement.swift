@@ -45,7 +45,8 @@ struct VolumePlacement {
     /// The operation that would stop the task if it got a node. A task that it stops must be held too, even if it no longer mounts the
     /// operation's volumes. Otherwise the slot would get one task after the other, and the operation would never see them all stopped.
     func operation(stopping task: ClusterTask) -> VolumeOperation? {
-        operationsBySlot.isEmpty || task.slot == nil ? nil : operationsBySlot[task.slotName]
+        guard task.slot != nil else { return operations.first { $0.stops(global: task, snapshot) } }
+        return operationsBySlot.isEmpty ? nil : operationsBySlot[task.slotName]
     }
 
     /// - Parameters:

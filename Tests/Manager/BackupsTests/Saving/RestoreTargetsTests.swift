@@ -6,6 +6,7 @@ import Testing
 
 @testable import Backups
 @testable import ControlAPI
+@testable import Dispatcher
 @testable import ManagerTestSupport
 @testable import Planning
 
@@ -65,6 +66,32 @@ import Testing
         let summaries = summaries(try RestorePlan(try oldBackup(cluster), OperationRequest(), rules(cluster)), cluster)
         #expect(summaries.map(\.volumes) == [["old"]])
         #expect(summaries.last?.warnings?.first?.hasPrefix("shop_db now mounts new at /v0, and does not get") == true)
+    }
+
+    @Test func restoreStopsTheGlobalTaskOfItsNodeAndStartsItOnce() async throws {
+        var cluster = try BackedUpCluster()
+        try cluster.world.deploy("agent", volumes: ["spool"]) { $0.mode = .global }
+        try cluster.world.report([NodeVolume(name: "spool")], from: "node3")
+        try await cluster.run()
+        let before = cluster.world.snapshot.tasks(ofService: "agent").count
+        let backups = cluster.world.snapshot.all(VolumeBackup.self)
+        let backup = try #require(backups.first { $0.volume.name == "spool" && $0.hostname == "node3" })
+        let operation = try rules(cluster).recovery(of: backup, OperationRequest())
+        try cluster.world.commit { try $0.put(operation) }
+        try cluster.world.settle()
+        var report = VolumeReport(engineID: "folder of node3", volumes: [NodeVolume(name: "spool")])
+        for phase in [VolumeOperation.Phase.copying, .finishing] {
+            #expect(cluster.world.snapshot.operations.map(\.phase) == [phase])
+            #expect(cluster.world.nodes("agent").contains("node3") == (phase == .copying))
+            report.steps = [operation.id: .init(phase)]
+            try cluster.world.commit { [report] in
+                _ = try VolumeInventory(report: report, nodeID: "node3", isFirst: false).write(to: &$0)
+            }
+            try cluster.world.settle()
+        }
+        #expect(cluster.world.snapshot.operations.map(\.phase) == [.done])
+        #expect(cluster.world.nodes("agent").sorted() == ["node1", "node2", "node3"])
+        #expect(cluster.world.snapshot.tasks(ofService: "agent").count == before + 1)
     }
 
     @Test(arguments: [true, false])
