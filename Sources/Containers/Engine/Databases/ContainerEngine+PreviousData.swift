@@ -138,7 +138,7 @@ extension ContainerEngine {
         return names ?? nil
     }
 
-    /// The same, without the entry that leads to another directory inside this one.
+    /// The names at the top of a directory, without the entry that leads to `inner`.
     private func entries(of directory: DatabaseDirectory, besides inner: DatabaseDirectory) async -> [String]? {
         let names = await entries(of: directory)
         guard let child = inner.fullPath.after(bytes: directory.fullPath + "/")?.split(byte: "/").first else {

@@ -5,7 +5,7 @@ package import Store
 
 /// What the recovery of a cluster does besides restoring volumes: the dumps to load, and the places that it does not restore. Pure.
 package struct RecoveryLoads {
-    /// By the ID of the record that stores them.
+    /// The pending loads, keyed by the ID of the volume record that stores them.
     package private(set) var loads: [String: [DumpLoad]] = [:]
     /// The IDs of the records whose files are not restored, because a dump replaces them.
     package private(set) var replaced: Set<String> = []

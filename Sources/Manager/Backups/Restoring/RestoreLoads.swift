@@ -161,7 +161,7 @@ extension VolumeOperation {
         if case .recovery(let backups) = kind { backups.sorted { $0.key < $1.key } } else { [] }
     }
 
-    /// The same recovery without one of its volumes; nil if it has no other.
+    /// A copy of this recovery without the named volume; nil if that is its only volume.
     fileprivate func without(_ name: String) -> VolumeOperation? {
         guard case .recovery(let backups) = kind, backups.count > 1 else { return nil }
         var rest = VolumeOperation(

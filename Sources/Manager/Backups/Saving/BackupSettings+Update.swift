@@ -8,7 +8,7 @@ extension BackupSettings {
     private static let keptCounts = 0...1_000
     private static let stackPlans = 200
     private static let shortestInterval: Duration = .seconds(900)
-    /// By default, a frequent schedule keeps all backups of so many hours, and one of each hour for so many days.
+    /// The default retention of a frequent schedule: every backup of the last hours, and one per hour for the last days.
     private static let hoursOfAllBackups = 4
     private static let daysOfHourlyBackups = 2
 

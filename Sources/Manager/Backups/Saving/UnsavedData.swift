@@ -22,7 +22,7 @@ struct UnsavedData {
 
     var messages: [String] { Set(directories + servers).sorted() }
 
-    /// The same for `status`. Reads services only if the last backup has left something out, or a node has such a directory.
+    /// The messages for `status`. Reads services only if the last backup has left something out, or a node has such a directory.
     static func warnings(in snapshot: Snapshot) -> [String] {
         let last = snapshot.backups.last { $0.phase == .done && $0.isWhole }
         guard last?.leftOut != nil || snapshot.contains(ClusterVolume.self, where: isUnsavedDirectory) else {

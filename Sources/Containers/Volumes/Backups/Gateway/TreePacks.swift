@@ -17,7 +17,7 @@ final class TreePacks: Sendable {
 
     init(_ cipher: ResticCipher) { self.cipher = cipher }
 
-    /// - Parameter readEnd: reads so many bytes from the end of the pack.
+    /// - Parameter readEnd: reads the last `count` bytes of the pack.
     /// - Throws: `HTTPError` 403 if the pack has the content of a file. 404 if its header is corrupt, which restic reports as damage.
     func require(_ name: String, readEnd: (_ count: Int) async throws -> [UInt8]) async throws {
         if known.withLock({ $0.contains(name) }) { return }
