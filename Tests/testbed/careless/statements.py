@@ -36,7 +36,7 @@ RULES = [
     (Effect.DOUBLES, r"", r"database servers under one name.*starts empty"),
 ]
 # These commands promise all data of the stack, except for the places that they name as kept.
-RESTORES_ALL = r"backup (recover|restore .*--stack shop)(?!.*--(as|plan|cancel))"
+RESTORES_ALL = r"backup (recover|restore .*--stack shop)(?!.*--(as[ =]|plan|cancel))"
 # These commands promise to remove only what no service needs, so they excuse no loss of a service that exists.
 PRUNES = r"(volume|system) prune|volume rm --force"
 # These lines name a service, because it has no place yet or several.

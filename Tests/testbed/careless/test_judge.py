@@ -99,6 +99,14 @@ class JudgeTests(unittest.TestCase):
         self.say(*RESTORE)
         self.assert_faults(1)
 
+    def test_recovery_covers_all_places_unless_it_makes_a_copy(self):
+        for command, faults in ("recover --as-is", 0), ("restore --stack shop --as trial", 1):
+            with self.subTest(command=command):
+                self.setUp()
+                self.say(f"clusterctl backup {command}", "")
+                self.start([10])
+                self.assert_faults(faults)
+
     def test_database_may_start_empty_to_load_its_dump(self):
         self.say(*RESTORE)
         self.start([])
