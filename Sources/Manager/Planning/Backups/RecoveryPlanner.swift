@@ -89,7 +89,10 @@ package struct RecoveryPlanner {
         guard backups.count == group.records.count else {
             return .wait("not all volumes of its tasks have a backup. Run \(command) with --empty")
         }
-        let staysWithHost = snapshot.backupConfiguration?.restoresToSameHosts == true || group.slots.isEmpty
+        // An anonymous volume that its slot has left has the name of the one in use, and would be in the way of that.
+        let isUnused =
+            group.records.allSatisfy(\.slots.isEmpty) && !group.slots.contains { snapshot.volumes(boundTo: $0).isEmpty }
+        let staysWithHost = snapshot.backupConfiguration?.restoresToSameHosts == true || isUnused
         let rank = { (node: Node) in
             (
                 own.count { $0.targetID == node.id }, node.description.hostname == first.hostname ? 0 : 1,

@@ -74,6 +74,18 @@ import Testing
         #expect(cluster.world.nodes("db") == ["new-node2"])
     }
 
+    @Test func anonymousVolumeThatItsSlotHasLeftWaitsForItsHost() async throws {
+        var cluster = try BackedUpCluster()
+        var former = NodeVolume(name: "former")
+        former.owner = "db.1"
+        try cluster.world.report([former], from: "node3")
+        try await cluster.recover(on: "other")
+        #expect(cluster.world.snapshot.operations.flatMap(\.volumes).map(\.name) == ["data"])
+        #expect(cluster.listing.warnings.contains { $0.contains("it waits for a node node3 to join") })
+        try cluster.finishOperation()
+        #expect(cluster.world.nodes("db") == ["new-other"])
+    }
+
     @Test func volumeThatNoNodeCanTakeNamesTheHostItWaitsFor() async throws {
         var cluster = try BackedUpCluster()
         try cluster.world.deploy("app", volumes: ["files"], on: "node.hostname==node3")
