@@ -150,7 +150,8 @@ package struct DataChange {
     package var warning: String? {
         guard outcome != .undecided, choice?.copies != false else { return nil }
         if nextExists, !requiresCopy {
-            return "\(subject). \(next) exists already, so the task starts with the files that are there"
+            return "\(subject). \(next) exists already, so the task starts with the files that are there. "
+                + "A database is rejected if those are its own older files"
         }
         guard choice == nil || isShared else { return nil }
         let others =
