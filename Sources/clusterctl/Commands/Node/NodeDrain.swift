@@ -29,8 +29,11 @@ enum NodeDrain: Command {
             throw arguments.usage("--wait and --detach cannot be used together")
         }
         let movesVolumes = arguments.flag("move-volumes")
-        guard movesVolumes ? !arguments.flag("stop-all") : arguments.value("bandwidth") == nil else {
-            throw arguments.usage("--bandwidth needs --move-volumes, which cannot be used with --stop-all")
+        guard !movesVolumes || !arguments.flag("stop-all") else {
+            throw arguments.usage("--move-volumes and --stop-all cannot be used together")
+        }
+        guard movesVolumes || arguments.value("bandwidth") == nil else {
+            throw arguments.usage("--bandwidth needs --move-volumes")
         }
         if arguments.flag("plan"), !movesVolumes { return try await showPlan(arguments, in: session) }
         if movesVolumes {
