@@ -91,11 +91,7 @@ def move_tag(user):
 def restore(user, backup):
     scope = user.random.choice(["--stack shop", "--stack shop", "--service {service}", "{volume}"])
     command = f"clusterctl backup restore {scope} --backup {backup} --yes"
-    if not backup or user.do(command) or scope != "--stack shop":
-        return
-    # A restore cannot stop the tasks of a global service by itself.
-    user.once("clusterctl stack stop shop")
-    if not (result := user.do(command)):
+    if backup and not (result := user.do(command)) and scope == "--stack shop":
         user.judge.fault(f"'{command}' has failed: {result.error.strip()[:600]}", "a new backup is restored", now())
 
 
