@@ -47,7 +47,7 @@ struct RecoveryReport {
     /// - Parameter survivors: the hosts that have kept data.
     private func current(_ noted: RecoveredPlace, survivors: Set<String>) -> RecoveredPlace {
         var place = noted
-        let record = snapshot.volumesWithLoads.first { record in place.loadingSlot.map(record.hasLoad) == true }
+        let record = snapshot.volumesWithLoads.first { $0.loads?.contains { $0.slot == noted.loadingSlot } == true }
         if let record, let load = record.loads?.first(where: { $0.slot == place.loadingSlot }) {
             let isWaiting = record.awaitedBackup != nil || !isUnderWay(load, on: record)
             place.state = load.obstacle != nil ? .missing : isWaiting ? .waiting : .restoring
