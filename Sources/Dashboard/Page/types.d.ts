@@ -194,7 +194,7 @@ declare namespace Api {
   }
   interface Backup {
     ID: string; CreatedAt: string; Phase: string; Volumes: number; Size: number; Failures: string[]; LeftOut?: string[];
-    Only?: string; Warnings?: string[];
+    Only?: string; Pin?: string; Warnings?: string[];
   }
   interface Backups {
     Settings?: { Enabled?: boolean; Target?: { URL?: string }; Schedule?: string; TimeZone?: string; WeeklyDrills?: boolean };
