@@ -10,7 +10,12 @@ package enum DatabaseSuccession {
 
     /// Adds what the node needs to a task that gets it.
     static func prepare(_ task: inout ClusterTask, on nodeID: String, _ snapshot: Snapshot) {
-        guard let service = snapshot.get(Service.self, task.serviceID), !service.spec.isJob else { return }
+        // Recognizing a database is expensive, and there is nothing to pass on without a stack or a volume.
+        guard
+            task.labels?[StackLabel.name] != nil || task.spec.hasLocalVolume
+                || !snapshot.volumes(onNode: nodeID).isEmpty,
+            let service = snapshot.get(Service.self, task.serviceID), !service.spec.isJob
+        else { return }
         let isDatabase = isDatabase(service.spec)
         // An image may be a database that only its node recognizes.
         let records =
