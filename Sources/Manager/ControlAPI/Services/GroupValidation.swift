@@ -1,3 +1,4 @@
+import Balancing
 import Model
 import Planning
 import Store

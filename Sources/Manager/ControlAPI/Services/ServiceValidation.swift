@@ -1,3 +1,4 @@
+import Balancing
 import DockerAPI
 import Model
 import Planning

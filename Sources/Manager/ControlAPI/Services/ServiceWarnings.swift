@@ -1,3 +1,4 @@
+import Balancing
 import Dispatcher
 import DockerAPI
 import Model

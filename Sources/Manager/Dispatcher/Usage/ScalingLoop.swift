@@ -1,3 +1,4 @@
+import Balancing
 package import Model
 import Planning
 package import Platform

@@ -9,6 +9,8 @@ package struct JobSchedule: Equatable {
     /// A mistake in a schedule.
     package struct Failure: Error, CustomStringConvertible {
         package let description: String
+
+        package init(description: String) { self.description = description }
     }
 
     private enum Limits {

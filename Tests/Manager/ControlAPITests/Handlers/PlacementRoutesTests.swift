@@ -5,6 +5,7 @@ import Store
 import TestSupport
 import Testing
 
+@testable import Balancing
 @testable import ControlAPI
 @testable import ManagerTestSupport
 @testable import Planning

@@ -7,6 +7,7 @@ import TestSupport
 import Testing
 
 @testable import Backups
+@testable import Balancing
 @testable import ControlAPI
 @testable import ManagerTestSupport
 @testable import Planning

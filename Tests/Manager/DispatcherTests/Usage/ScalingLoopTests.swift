@@ -4,6 +4,7 @@ import Platform
 import Store
 import Testing
 
+@testable import Balancing
 @testable import Dispatcher
 @testable import ManagerTestSupport
 @testable import Planning

@@ -2,6 +2,7 @@ import Model
 import Platform
 import Testing
 
+@testable import Balancing
 @testable import Planning
 
 struct ScalePolicyTests {

@@ -2,6 +2,7 @@ import DockerAPI
 import Model
 import Raft
 
+@testable import Balancing
 @testable import Planning
 
 /// What a simulated cluster runs besides the replicated and global services that all of them have.

@@ -1,4 +1,5 @@
 package import Model
+import Planning
 package import Platform
 
 /// Decides how many replicas one service should have. Pure: figures and time come in.

@@ -1,4 +1,5 @@
 import Model
+package import Planning
 import Platform
 
 /// How many replicas a service should have, as its labels say.

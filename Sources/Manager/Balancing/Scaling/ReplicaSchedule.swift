@@ -1,4 +1,5 @@
 import Model
+import Planning
 import Platform
 
 /// Numbers of replicas at certain times: `0 8 * * mon-fri = 10; 0 18 * * * = 2`. Each holds until the next one is due.
