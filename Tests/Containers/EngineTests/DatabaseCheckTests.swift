@@ -106,6 +106,23 @@ struct DatabaseCheckTests {
         await node.close()
     }
 
+    @Test func renamedDatabaseIsAskedAboutDataThatHasMovedToTheNode() async throws {
+        let node = try await TestNode.open(try TestFolder())
+        var moved = Volume(name: "old")
+        moved.arrivedBy = "move"
+        try await node.engine.containerVolumes.install(moved, from: nil)
+        try Files.write(node.engine.volumes.local.data("old") + "/rows", Array("1".utf8))
+        let spec = TaskSpec(containerSpec: ContainerSpec(image: "mysql"))
+        let task = ClusterTask(id: "t", createdAt: .zero, spec: spec, serviceID: "db", serviceName: "db", slot: 1)
+        var renamed = try server("database", on: "new", node)
+        renamed.database?.renamedData = .init(of: "old", at: "/var/lib/mysql", by: task)
+        #expect(await refusal(of: renamed, node).contains("replace --copy old new'"))
+        renamed.database?.choices = [.init(of: "old", by: "new", copies: true)]
+        _ = try await node.run(renamed)
+        #expect(try Files.readText(node.engine.volumes.local.data("new") + "/rows") == "1")
+        await node.close()
+    }
+
     @Test func databaseChangesItsVolumeOnlyAfterAChoice() async throws {
         let node = try await TestNode.open(try TestFolder())
         let rows = { (volume: String) in node.engine.volumes.local.data(volume) + "/rows" }

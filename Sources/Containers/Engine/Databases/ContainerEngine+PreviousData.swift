@@ -14,7 +14,9 @@ extension ContainerEngine {
             let run = DatabaseRun(server, at: time.wall)
         else { return }
         var undecided: DirectoryChange?
-        for previous in databaseHistory.predecessors(of: run, stackServices: rules.stackServices) {
+        let known = databaseHistory.predecessors(of: run, stackServices: rules.stackServices)
+        let moved = rules.renamedData.flatMap { movedRun(of: $0, before: run) }
+        for previous in [moved].compactMap(\.self) + known {
             if previous.slot == run.slot, !run.differs(from: previous) { return }
             var changes: [DirectoryChange] = []
             for old in previous.directories {
@@ -29,6 +31,19 @@ extension ContainerEngine {
             }
         }
         if let undecided { throw undecided.refusal }
+    }
+
+    /// Stands for the last run of a renamed database whose data a move or a restore has brought here. The history lacks that run.
+    private func movedRun(of use: ClusterVolume.Use, before run: DatabaseRun) -> DatabaseRun? {
+        let directory = DatabaseDirectory(
+            source: use.source, target: use.target, rest: run.directories.first { $0.target == use.target }?.rest ?? [],
+            isAnonymous: volumes.volume(use.source)?.isAnonymous == true)
+        var previous = run
+        previous.slot = use.slot
+        previous.service = String(use.slot.cut(byte: ".").before)
+        previous.directories = [directory]
+        previous.unmountedDirectory = nil
+        return arrival(of: directory) != nil && databaseHistory.last(like: previous) == nil ? previous : nil
     }
 
     private static func isDecided(_ change: DirectoryChange, for container: ContainerRecord) -> Bool {
@@ -159,17 +174,11 @@ extension ContainerEngine {
         let copies = pendingCopies(of: server.container)
         guard !copies.isEmpty else { return }
         for copy in copies {
-            await volumes.locks.enter(copy.to.source)
-            defer { volumes.locks.leave(copy.to.source) }
-            do {
+            try await copyData(of: copy.to.target, from: copy.from.name(withPath: true), to: copy.to.source) {
                 let from = try await open(copy.from, in: nil, creating: false)
                 let to = try await open(copy.to, in: server.container, creating: true)
                 try await FolderContent(of: to.path, loop: loop).replace(with: from.path, at: time.wall)
                 withExtendedLifetime((from, to)) {}
-            } catch {
-                throw EngineError(
-                    .runtime, "cannot copy the data of \(copy.to.target) from \(copy.from.name(withPath: true))",
-                    cause: error)
             }
         }
         // A start that fails from here on must not copy again.

@@ -84,11 +84,22 @@ extension ContainerEngine {
         for mount in mounts {
             guard let former = mount.copiedFrom, let name = mount.source else { continue }
             guard let source = directory(of: former) else { throw VolumeStore.missing(former) }
-            await volumes.locks.enter(name)
-            defer { volumes.locks.leave(name) }
-            do { try await FolderContent(of: mount.volume?.path ?? name, loop: loop).fill(from: source) } catch {
-                throw EngineError(.runtime, "cannot copy the data of \(mount.target) from \(former)", cause: error)
+            try await copyData(of: mount.target, from: former, to: name) {
+                try await FolderContent(of: mount.volume?.path ?? name, loop: loop).fill(from: source)
             }
+        }
+    }
+
+    /// Runs a copy into a volume or directory, one at a time for each.
+    ///
+    /// - Parameter target: the path of its mount in the container.
+    func copyData(of target: String, from previous: String, to name: String, by copy: () async throws -> Void)
+        async throws
+    {
+        await volumes.locks.enter(name)
+        defer { volumes.locks.leave(name) }
+        do { try await copy() } catch {
+            throw EngineError(.runtime, "cannot copy the data of \(target) from \(previous)", cause: error)
         }
     }
 

@@ -2,8 +2,8 @@ import Model
 import Platform
 package import Store
 
-/// The managers' part in the checks that a node makes of a database server: they pass on what users have chosen, bring a renamed service
-/// to the node of its data, and stop the server that a task waits for.
+/// The managers' part in the checks that a node makes of a database server: they pass on what users have chosen, and stop the
+/// server that a task waits for. `RenamedDatabase` brings a renamed service to the node of its data.
 package enum DatabaseSuccession {
     /// The choices that a task carries.
     private static let choiceLimit = 50
@@ -25,7 +25,9 @@ package enum DatabaseSuccession {
         guard isDatabase || !records.isEmpty else { return }
         let choices = records.filter { $0.nodeID == nodeID && task.volumeLimit?.team.mayMount($0.volume) ?? true }
             .flatMap { $0.replacements ?? [] }
+        let renamed = isDatabase ? RenamedDatabase(for: task, of: service, snapshot) : nil
         task.changeData { data in
+            data.renamedData = renamed?.record.nodeID == nodeID ? renamed?.use : nil
             data.choices = choices.isEmpty ? nil : choices.suffix(choiceLimit)
             data.acceptsAnyData = isRollingBackByRule(service, snapshot) ? true : nil
             data.stackServices = isDatabase ? stackServices(of: service, snapshot) : nil
@@ -52,34 +54,6 @@ package enum DatabaseSuccession {
         else { return false }
         draft.wake(service.id, at: notBefore)
         return true
-    }
-
-    /// The data of a database that has left the stack, for a new one that may be the same under another name. Only that node can tell.
-    static func renamedData(for volumes: SlotVolumes, _ snapshot: Snapshot) -> ClusterVolume? {
-        let service = volumes.service
-        guard service.spec.replicas == 1, isDatabase(service.spec), let names = stackServices(of: service, snapshot)
-        else {
-            return nil
-        }
-        let (program, present) = (ServiceProgram(service.spec), names.map { $0.lowercased() })
-        let targets = (service.spec.taskTemplate.containerSpec?.mounts ?? []).map(\.target).filter(
-            program.keepsDatabase)
-        let candidates = snapshot.all(ClusterVolume.self) { record in
-            guard record.volume.labels?[StackLabel.name] == service.spec.stack, let uses = record.uses else {
-                return false
-            }
-            let isOpen = record.replacements?.last.map {
-                $0.copies && snapshot.volume($0.next, on: record.nodeID)?.uses == nil
-            }
-            return record.state == .present && record.isReleased != true && isOpen != false
-                && uses.allSatisfy { !present.contains(String($0.slot.cut(byte: ".").before)) }
-                && uses.contains { targets.contains($0.target) || targets.isEmpty && record.volume.owner != nil }
-                && service.volumeLimit?.team.mayMount(record.volume) ?? true
-        }
-        return candidates.filter { record in
-            snapshot.read(Node.self, record.nodeID) { $0.isActive && $0.status.state != .down && service.fits(on: $0) }
-                == true
-        }.max { $0.createdAt < $1.createdAt }
     }
 
     /// Whether the node starts a task, or a member of its group, only after the old task or one of its members has exited.
@@ -109,14 +83,15 @@ package enum DatabaseSuccession {
         }
     }
 
-    private static func isDatabase(_ spec: ServiceSpec) -> Bool {
+    /// Whether its image or one of its mounts is that of a database.
+    static func isDatabase(_ spec: ServiceSpec) -> Bool {
         let program = ServiceProgram(spec)
         return program.isDatabase
             || spec.taskTemplate.containerSpec?.mounts?.contains { program.keepsDatabase(at: $0.target) } == true
     }
 
     /// The services of the newest release, and those that were created since. Sorted; nil outside of stacks.
-    private static func stackServices(of service: Service, _ snapshot: Snapshot) -> [String]? {
+    static func stackServices(of service: Service, _ snapshot: Snapshot) -> [String]? {
         guard let stack = service.spec.stack else { return nil }
         let release = service.spec.hasStackNotes ? newestRelease(of: stack, snapshot) : nil
         let since = release?.services == nil ? nil : release?.createdAt
@@ -125,7 +100,7 @@ package enum DatabaseSuccession {
     }
 
     /// Whether the service goes back because of a failure, or together with its data.
-    private static func isRollingBackByRule(_ service: Service, _ snapshot: Snapshot) -> Bool {
+    static func isRollingBackByRule(_ service: Service, _ snapshot: Snapshot) -> Bool {
         if service.updateStatus?.isAutomaticRollback == true { return true }
         guard let stack = service.spec.stack, let release = newestRelease(of: stack, snapshot), release.isUnderWay,
             release.origin != release.number

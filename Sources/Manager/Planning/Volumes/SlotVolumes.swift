@@ -55,6 +55,9 @@ package struct SlotVolumes {
         snapshot.volumes(boundTo: slot).filter { $0.volume.mounting == nil && mounts($0) && mayUse($0) }
     }
 
+    /// The data that the slot may have had under another name.
+    var renamedDatabase: RenamedDatabase? { RenamedDatabase(for: tasks[0], of: service, snapshot) }
+
     /// The former places whose data the task takes along (`DataChange`).
     var copied: [ClusterVolume] { copies.map(\.record) }
 

@@ -29,8 +29,9 @@ package enum VolumeHome: Equatable {
             if !owned.isEmpty { needs.append(owned) }
             needs += (changes.map(\.record) + volumes.finishedCopies).map { [$0] }
         }
-        if needs.isEmpty, volumes.isBinding, let record = DatabaseSuccession.renamedData(for: volumes, snapshot) {
-            needs = [[record]]
+        if let renamed = volumes.renamedDatabase, !renamed.isCache || needs.isEmpty && renamed.obstacle(snapshot) == nil
+        {
+            needs.append([renamed.record])
         }
         // The volume that has replaced an anonymous one may be on another node, as when a mount was removed by mistake and is back.
         let wanted = needs.map { $0.filter { !volumes.isReplaced($0) } }.filter { !$0.isEmpty }

@@ -70,6 +70,7 @@ struct VolumePlacement {
             home.records.contains { operation.concerns($0.volume.name, on: $0.nodeID) }
         }
         if let operation { return group.hold(VolumeWait.text(for: operation, snapshot)) }
+        if let note = volumes.renamedDatabase?.wait(at: home, snapshot) { return group.hold(note) }
         switch home {
         case .anywhere:
             if let (path, host) = survey?.unasked {

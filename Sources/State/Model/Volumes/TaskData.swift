@@ -16,6 +16,8 @@ public struct TaskData: Codable, Sendable, Equatable {
     public var acceptsAnyData: Bool?
     /// For a database of a stack: the services that belong to the stack. It may be one of the others under a new name.
     public var stackServices: [String]?
+    /// For a new database of a stack: where one that has left the stack has kept its data.
+    public var renamedData: ClusterVolume.Use?
     /// The name in its slot's `SlotHostname`. Only nodes with `DispatchLevel.hostnames` get one.
     public var hostname: String?
 
@@ -30,6 +32,7 @@ public struct TaskData: Codable, Sendable, Equatable {
         case choices = "Choices"
         case acceptsAnyData = "AcceptsAnyData"
         case stackServices = "StackServices"
+        case renamedData = "RenamedData"
         case hostname = "Hostname"
     }
 }

@@ -16,10 +16,10 @@ struct DatabaseSuccessionTests {
         try test.settle()
     }
 
-    private func choose(_ former: String, _ next: String, _ test: inout FolderWorld) throws {
+    private func choose(_ former: String, _ next: String, copies: Bool = true, _ test: inout FolderWorld) throws {
         try test.world.commit { transaction in
             let rules = OperationRules(view: AccessView(whole: transaction.snapshot), now: transaction.now)
-            for record in try rules.records(noting: .init(of: former, by: next, copies: true)) {
+            for record in try rules.records(noting: .init(of: former, by: next, copies: copies)) {
                 try transaction.put(record)
                 try DatabaseSuccession.endDelays(on: record.nodeID, in: &transaction)
             }
@@ -38,6 +38,53 @@ struct DatabaseSuccessionTests {
         let task = try #require(test.world.running("database").first)
         #expect(task.nodeID == node && task.data?.stackServices == ["database"])
         #expect(task.data?.choices == [.init(of: "db", by: "database", copies: true)])
+    }
+
+    /// `shop_db` has left the stack, and has its data on `node2`. The volumes have no labels, like external ones.
+    private func worldWithoutDatabase() throws -> FolderWorld {
+        var test = try FolderWorld()
+        try add("shop_db", on: "node2", to: &test)
+        try test.world.remove("shop_db")
+        return test
+    }
+
+    @Test(arguments: ["is down", "does not fit", "needs shop_database on node1"])
+    func renamedDatabaseThatCannotReachItsDataWaitsForAChoice(cause: String) throws {
+        var test = try worldWithoutDatabase()
+        if cause == "is down" {
+            test.world.machines["node2"]?.isUp = false
+            try test.world.change(Node.self, "node2") { $0.status = NodeStatus(state: .down) }
+        } else if cause != "does not fit" {
+            test.disks["node1"]?["shop_database"] = .init()
+            try test.settle()
+        }
+        try add("shop_database", on: cause == "does not fit" ? "node1" : nil, to: &test)
+        let wait = try #require(test.world.waits("shop_database").first)
+        #expect(wait.contains(cause) && wait.hasSuffix("'clusterctl volume replace --empty shop_db shop_database'"))
+        #expect(test.world.nodes("shop_database").isEmpty)
+        try choose("shop_db", "shop_database", copies: false, &test)
+        try test.settle()
+        #expect(test.world.nodes("shop_database").count == 1)
+    }
+
+    @Test func renamedDatabasesWithExternalVolumesEachGoToTheirOwnData() throws {
+        var test = try FolderWorld()
+        try add("shop_db", on: "node2", to: &test)
+        try add("shop_stats", on: "node3", to: &test)
+        for name in ["shop_db", "shop_stats"] { try test.world.remove(name) }
+        for (name, previous, node) in [("shop_db2", "shop_db", "node2"), ("shop_stats2", "shop_stats", "node3")] {
+            try add(name, to: &test)
+            let task = try #require(test.world.running(name).first)
+            #expect(task.nodeID == node && task.data?.renamedData?.source == previous)
+        }
+    }
+
+    @Test func databaseOfAnotherStackHoldsNoNewOne() throws {
+        var test = try FolderWorld()
+        try add("wiki_db", on: "node2", to: &test)
+        try test.world.remove("wiki_db")
+        try add("shop_db", on: "node1", to: &test)
+        #expect(test.world.nodes("shop_db") == ["node1"])
     }
 
     @Test func choiceEndsTheRestartDelayOfARejectedTask() throws {

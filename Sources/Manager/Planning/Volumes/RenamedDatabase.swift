@@ -1,0 +1,142 @@
+import Model
+import Platform
+import Store
+
+/// The data of a database that has left its stack, for a new one that may be the same under another name. Pure.
+///
+/// The new task goes to the node of that data, which compares the two and asks the user. If it cannot run there, it waits.
+struct RenamedDatabase {
+    let record: ClusterVolume
+    /// The mount through which the previous service has used the data.
+    let use: ClusterVolume.Use
+    private let service: Service
+    /// The new place, as `volume replace` names it.
+    private let next: String
+
+    /// Nil if the slot has run before, has data of its own, or if a user has chosen to start it empty.
+    init?(for task: ClusterTask, of service: Service, _ snapshot: Snapshot) {
+        guard let stack = service.spec.stack, let number = task.slot, !service.spec.isJob,
+            !service.spec.isOneTimeCommand, !service.spec.leavesDataBehind
+        else { return nil }
+        let slot = task.slotName
+        let isSettled = snapshot.volumes(boundTo: slot).contains {
+            $0.state == .requested || $0.uses?.contains { $0.slot == slot } == true
+        }
+        guard !isSettled, DatabaseSuccession.isDatabase(service.spec) else { return nil }
+        let program = ServiceProgram(service.spec)
+        let mounts = (task.spec.containerSpec?.mounts ?? []).filter { program.keepsDatabase(at: $0.target) }
+        let targets = mounts.map(\.target)
+        let places = task.dataMounts(nodeID: "", nil).filter { targets.contains($0.mount.target) }
+        let own = places.flatMap { snapshot.volumes(named: $0.name) }
+        // A share or a plugin may have the files already.
+        guard !mounts.contains(where: { $0.mounting != nil }), !own.contains(where: { $0.hasData(besides: slot) }),
+            !DatabaseSuccession.isRollingBackByRule(service, snapshot)
+        else { return nil }
+        let present = (DatabaseSuccession.stackServices(of: service, snapshot) ?? []).map { $0.lowercased() }
+        let isDataPath = { (path: String) in
+            targets.isEmpty ? program.keepsDatabase(at: path) : targets.contains { FolderPath.overlap($0, path) }
+        }
+        let left = snapshot.all(ClusterVolume.self) { record in
+            record.state == .present && record.isReleased != true && record.volume.mounting == nil
+                && record.uses?.allSatisfy { !present.contains(String($0.slot.cut(byte: ".").before)) } == true
+                && service.volumeLimit?.team.mayMount(record.volume) ?? true
+        }
+        let candidates = left.compactMap { record -> RenamedDatabase? in
+            let use = record.uses?.first { use in
+                record.isUsed(by: use, in: stack, snapshot) && isDataPath(use.target)
+                    && (service.spec.hasOneSlot || use.slot.hasSuffix(".\(number)"))
+            }
+            return use.map { RenamedDatabase(record, $0, service, next: places.first?.source ?? slot) }
+        }
+        let names = places.map(\.source) + [slot]
+        if let chosen = candidates.first(where: { names.contains($0.record.replacements?.last?.next ?? "") }) {
+            guard chosen.record.replacements?.last?.copies == true else { return nil }
+            self = chosen
+        } else {
+            let open = candidates.filter { !$0.record.isReplaced(snapshot) }
+            guard let best = open.max(by: { $0.rank(snapshot) < $1.rank(snapshot) }) else { return nil }
+            self = best
+        }
+    }
+
+    private init(_ record: ClusterVolume, _ use: ClusterVolume.Use, _ service: Service, next: String) {
+        self.record = record
+        self.use = use
+        self.service = service
+        self.next = next
+    }
+
+    /// Several databases may be renamed at once. Their constraints and names tell them apart.
+    private func rank(_ snapshot: Snapshot) -> (Int, Int, Timestamp) {
+        let fits = snapshot.read(Node.self, record.nodeID) { service.fits(on: $0) } == true
+        let likeness = zip(use.slot.utf8, (service.name ?? "").lowercased().utf8).prefix { $0 == $1 }.count
+        return (fits ? 1 : 0, likeness, record.createdAt)
+    }
+
+    /// True for Redis and Valkey without an append-only file. They only prefer the node, and never wait for it.
+    var isCache: Bool {
+        let container = service.spec.taskTemplate.containerSpec
+        let command = ((container?.command ?? []) + (container?.args ?? [])).joined(separator: " ")
+        return ServiceProgram(service.spec).isKeyValueStore && command.cut(bytes: "appendonly yes").after == nil
+    }
+
+    /// Why the task cannot go to the node of the data, and how to change that; nil if it can.
+    func obstacle(_ snapshot: Snapshot) -> String? {
+        let name = record.volume.shortName
+        guard let node = snapshot.get(Node.self, record.nodeID), snapshot.isUp(node.id) else {
+            let backup = snapshot.backups(of: record).isEmpty ? "" : ", or run 'clusterctl backup restore \(name)'"
+            return "The node is down. To take the data along, bring it back\(backup)"
+        }
+        guard node.isActive else {
+            return
+                "The node is paused or drained. To take the data along, run 'clusterctl node activate \(record.hostname)'"
+        }
+        guard !service.fits(on: node) else { return nil }
+        return "The service does not fit that node. To take the data along, run 'clusterctl volume move \(name) NODE'"
+    }
+
+    /// The message of a task that has to wait for a user; nil if it goes to the node of the data.
+    func wait(at home: VolumeHome, _ snapshot: Snapshot) -> TaskNote? {
+        let name = record.volume.shortName
+        var reason = obstacle(snapshot)
+        if case .undecided(let records) = home, let other = records.first(where: { $0.nodeID != record.nodeID }) {
+            reason =
+                reason
+                ?? "The service needs \(other.volume.shortName) on \(other.hostname). To take the data along, run "
+                + "'clusterctl volume move \(name) \(other.hostname)'"
+        }
+        guard let reason, !isCache else { return nil }
+        let words = [record.volume.owner == nil ? use.source : name, next].map {
+            $0.contains(byte: " ") ? "\"\($0)\"" : $0
+        }
+        return TaskNote(
+            "\(VolumeWait.prefix)\(name) on node \(record.hostname): it has the data of \(use.slot), which is no longer in the "
+                + "stack. \(reason). To start empty, run 'clusterctl volume replace --empty \(words.joined(separator: " "))'",
+            .volumeNeedsPerson)
+    }
+}
+
+extension ClusterVolume {
+    /// Whether it has files that the slot has not written. A directory without a task is reported only if it has content.
+    fileprivate func hasData(besides slot: String) -> Bool {
+        state == .present && isReleased != true
+            && (uses != nil || volume.size ?? 0 > 0 || volume.isFolder && !slots.contains(slot))
+    }
+
+    /// Whether a service of the stack has made that use. An external volume lacks the stack's label, so the slot's name counts too.
+    fileprivate func isUsed(by use: Use, in stack: String, _ snapshot: Snapshot) -> Bool {
+        if let service = snapshot.get(Service.self, use.serviceID) { return service.spec.stack == stack }
+        let isNamed = { (stack: String) in use.slot.hasPrefix(bytes: stack.lowercased() + "_") }
+        let label = volume.labels?[StackLabel.name]
+        return label == stack || isNamed(stack) && label.map(isNamed) != true
+    }
+
+    /// Whether a user has left its data behind, or a database runs on a copy of it.
+    fileprivate func isReplaced(_ snapshot: Snapshot) -> Bool {
+        guard let choice = replacements?.last else { return false }
+        return !choice.copies
+            || snapshot.contains(ClusterVolume.self) {
+                $0.uses != nil && [$0.volume.name, $0.volume.shortName].contains(choice.next)
+            }
+    }
+}
