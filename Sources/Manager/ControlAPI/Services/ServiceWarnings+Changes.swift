@@ -19,7 +19,7 @@ extension ServiceWarnings {
     ) -> [String] {
         let volumes = VolumeCheck(service: service, former: former, snapshot: snapshot)
         let parts: [[String]] = [
-            hazards(of: service, after: former, snapshot, includingThoseOfReleases: namesHazards),
+            namesHazards ? hazards(of: service.spec, after: former?.spec) : [],
             list(for: service, after: former, snapshot), routers(of: service, snapshot),
             shortMonitor(of: service, after: former),
             service.spec.isStopped || service.spec.isOneTimeCommand ? [] : volumes.notes(after: outcome ?? snapshot),
@@ -28,19 +28,10 @@ extension ServiceWarnings {
         return parts.flatMap(\.self)
     }
 
-    /// The effects that need a user's agreement. A release cannot count the servers of a global service.
-    private static func hazards(
-        of service: Service, after former: Service?, _ snapshot: Snapshot, includingThoseOfReleases isWhole: Bool
-    ) -> [String] {
-        let spec = service.spec
-        let protections = RouteProtections(of: [former?.spec].compactMap(\.self), readsTraefikLabels: false)
-        let routes = isWhole ? protections.hazards(in: spec) : []
-        guard isWhole || spec.isGlobal, SeparateDatabases.areIn(spec) else { return routes }
-        let nodes = { (service: Service) in snapshot.all(Node.self) { $0.isActive && service.fits(on: $0) }.count }
-        // The servers of a global service become more when its constraints admit more nodes.
-        let isWider = spec.isGlobal && nodes(service) > former.map(nodes) ?? 0
-        let servers = SeparateDatabases.hazard(of: spec, after: isWider ? nil : former?.spec, nodes: nodes(service))
-        return routes + [servers].compactMap(\.self)
+    /// The effects that need a user's agreement.
+    private static func hazards(of spec: ServiceSpec, after former: ServiceSpec?) -> [String] {
+        let protections = RouteProtections(of: [former].compactMap(\.self), readsTraefikLabels: false)
+        return protections.hazards(in: spec) + [SeparateDatabases.hazard(of: spec, after: former)].compactMap(\.self)
     }
 
     /// Why routers of Traefik's labels are not served, or served in another way.

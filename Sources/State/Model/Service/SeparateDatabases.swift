@@ -28,18 +28,32 @@ package enum SeparateDatabases {
 
     /// The warning for a change that adds such a server beside another one; nil for other changes.
     ///
-    /// - Parameters:
-    ///   - former: the settings before the change; nil for a new service.
-    ///   - nodes: for a global service, how many nodes can run it.
-    package static func hazard(of spec: ServiceSpec, after former: ServiceSpec?, nodes: Int = 1) -> String? {
-        let count = { (spec: ServiceSpec) -> UInt64 in
-            guard spec.mode?.global == nil else { return UInt64(clamping: nodes) }
-            let most = spec.labels?[ServiceSpec.scalePrefix + "max"].flatMap { UInt64($0) }
-            return most ?? spec.mode?.replicated?.replicas ?? 1
-        }
-        guard count(spec) > max(1, former.map(count) ?? 1), areIn(spec) else { return nil }
+    /// - Parameter former: the settings before the change; nil for a new service.
+    package static func hazard(of spec: ServiceSpec, after former: ServiceSpec?) -> String? {
+        let count = mostServers(of: spec)
+        // A global service reaches more nodes when it loses a constraint.
+        let isWider = count == .max && former.map { !constraints(of: $0).isSubset(of: constraints(of: spec)) } == true
+        guard count > max(1, former.map(mostServers) ?? 1) || isWider, areIn(spec) else { return nil }
+        let servers = count == .max ? "runs on each node that fits, so it can get several" : "gets up to \(count)"
         return
-            "\(spec.name ?? "") gets up to \(count(spec)) database servers under one name. They do not share data: a new one starts "
+            "\(spec.name ?? "") \(servers) database servers under one name. They do not share data: a new one starts "
             + "empty, and clients reach any of them. Keep one replica, or set the label \(label)=true if the servers replicate"
+    }
+
+    /// A global service has no limit unless a constraint names its node: a node that joins gets a server, and no command could ask.
+    private static func mostServers(of spec: ServiceSpec) -> UInt64 {
+        guard spec.mode?.global == nil else {
+            let isPinned = constraints(of: spec).contains {
+                $0.hasPrefix(bytes: "node.hostname==") || $0.hasPrefix(bytes: "node.id==")
+            }
+            return isPinned ? 1 : .max
+        }
+        let most = spec.labels?[ServiceSpec.scalePrefix + "max"].flatMap { UInt64($0) }
+        return most ?? spec.mode?.replicated?.replicas ?? 1
+    }
+
+    /// Without their spaces.
+    private static func constraints(of spec: ServiceSpec) -> Set<String> {
+        Set((spec.taskTemplate.placement?.constraints ?? []).map { $0.words.joined().lowercased() })
     }
 }

@@ -34,16 +34,22 @@ struct SeparateDatabasesTests {
         #expect(SeparateDatabases.hazard(of: scaled, after: spec(replicas: 1)) == nil)
     }
 
-    @Test func globalDatabaseGetsAWarningWhenItsConstraintIsRemoved() throws {
-        let world = try World(seed: 3, nodes: 3)
-        var free = Service(id: "db", createdAt: world.now, spec: spec())
-        free.spec.mode = .global
+    @Test func globalDatabaseIsAHazardWhenItCanReachMoreNodes() throws {
+        var free = spec()
+        free.mode = .global
         var pinned = free
-        pinned.spec.taskTemplate.placement = Placement(constraints: ["node.hostname==node1"])
-        let counts = [(pinned, nil), (free, pinned), (free, free)].map { (service: Service, former: Service?) in
-            ServiceWarnings.all(for: service, after: former, world.snapshot, namesHazards: false)
-                .count { $0.hasPrefix("db gets up to 3 database servers") }
-        }
-        #expect(counts == [0, 1, 0])
+        pinned.taskTemplate.placement = Placement(constraints: ["node.hostname == node1"])
+        var labelled = free
+        labelled.taskTemplate.placement = Placement(constraints: ["node.labels.db==true"])
+        let changes: [(ServiceSpec, ServiceSpec?)] = [
+            (free, nil), (free, pinned), (free, labelled), (labelled, spec(replicas: 1)),
+            (pinned, nil), (free, free), (labelled, free),
+        ]
+        let hazards = changes.map { SeparateDatabases.hazard(of: $0, after: $1) != nil }
+        #expect(hazards == [true, true, true, true, false, false, false])
+        let world = try World(seed: 3, nodes: 3)
+        let service = Service(id: "db", createdAt: world.now, spec: free)
+        let warnings = ServiceWarnings.all(for: service, after: nil, world.snapshot)
+        #expect(warnings.count { $0.contains("several database servers under one name") } == 1)
     }
 }
