@@ -183,6 +183,25 @@ struct WorkerTests {
         await node.close()
     }
 
+    @Test func dumpIsLoadedOnceAndOnlyWhenItsServerIsHealthy() async throws {
+        let node = try await TestNode.open(try TestFolder())
+        let (worker, _) = try await openWorker(node)
+        var slow = makeTask("sleep 0.5; touch /up; sleep 600")
+        slow.spec.containerSpec?.healthcheck = HealthCheck(
+            test: ["CMD-SHELL", "test -e /up"], interval: 100_000_000, timeout: 600_000_000_000,
+            startPeriod: 3_600_000_000_000, startInterval: 100_000_000, retries: 1)
+        slow.changeData { $0.load = "test -e /up" }
+        // A second run would succeed, on top of the row of the first.
+        var failing = makeTask("sleep 600")
+        failing.changeData { $0.load = "test -e /row && exit 0; touch /row; exit 3" }
+        await worker.apply(AssignmentSet(sequence: 1, tasks: [slow, failing], networkState: NetworkState(revision: 1)))
+        try await eventually { await taskState(worker, slow.id) == .running }
+        try await eventually { await taskState(worker, failing.id) == .failed }
+        #expect(
+            await worker.tasks().first { $0.id == failing.id }?.status.error?.hasSuffix("exited with code 3") == true)
+        await node.close()
+    }
+
     @Test func taskThatAUserStopsHasTheReasonStopped() async throws {
         let node = try await TestNode.open(try TestFolder())
         let (worker, _) = try await openWorker(node)

@@ -6,9 +6,6 @@ import Platform
 extension Worker {
     /// Bytes of what a command says when it fails, for the task's status.
     private static let outputLimit = 300
-    /// A database may not accept connections yet, so a load that fails within this time after the start is repeated.
-    private static let loadPatience: Duration = .seconds(60)
-    private static let loadPause: Duration = .seconds(2)
 
     /// Loads the task's dump, if it has one. Then runs the commands of `PostStart`, one after the other, up to the first that fails.
     func prime(_ task: ClusterTask) {
@@ -25,20 +22,6 @@ extension Worker {
         }
     }
 
-    private func load(with command: String, in task: ClusterTask) async throws {
-        let end = loop.time.monotonic + Self.loadPatience
-        while true {
-            do {
-                let hook = ContainerHook(["/bin/sh", "-c", command])
-                return try await run(hook, BackupLabel.load, in: task, atMost: DumpLoad.timeLimit)
-            } catch let error as EngineError where error.code == .runtime && loop.time.monotonic < end {
-                try await loop.time.pause(for: Self.loadPause)
-            } catch let error as EngineError where error.code == .notFound {
-                throw EngineError(.notFound, "\(BackupLabel.load) was interrupted: \(error)")
-            }
-        }
-    }
-
     /// Runs the commands of `PreStop`, for as long as the grace period. The container is stopped whatever becomes of them.
     func prepareStop(of task: ClusterTask) async {
         guard let spec = task.spec.containerSpec, let hooks = spec.preStop else { return }
@@ -52,8 +35,8 @@ extension Worker {
         } catch { log.warning("task stops all the same", ["task": task.id, "error": String(describing: error)]) }
     }
 
-    private func run(_ hook: ContainerHook, _ name: String, in task: ClusterTask, atMost limit: Duration?) async throws
-    {
+    /// Runs one command, and throws its output if it fails.
+    func run(_ hook: ContainerHook, _ name: String, in task: ClusterTask, atMost limit: Duration?) async throws {
         var command = ExecSpecification(hook.command)
         command.user = hook.user
         command.workingDirectory = hook.directory
