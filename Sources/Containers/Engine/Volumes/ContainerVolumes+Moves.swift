@@ -64,6 +64,21 @@ extension ContainerVolumes {
         store.set(name, to: nil)
     }
 
+    /// Makes a plain volume that is set aside the data of a volume that does not exist.
+    package func reinstate(_ name: String, as volume: Volume) async throws {
+        for locked in [volume.name, name] { await store.locks.enter(locked) }
+        defer { for locked in [name, volume.name] { store.locks.leave(locked) } }
+        guard store.volume(volume.name) == nil else {
+            throw EngineError(.invalid, "a volume \(volume.name) exists there already")
+        }
+        try refuseMounted(name)
+        let local = store.local
+        try await runOnThread(named: "volume") { try local.reinstate(name, as: volume) }
+        store.holds.withLock { $0[name] = nil }
+        store.set(volume.name, to: volume)
+        store.set(name, to: nil)
+    }
+
     /// Replaces the description of a volume that is held.
     package func describe(_ volume: Volume) async throws {
         await store.locks.enter(volume.name)

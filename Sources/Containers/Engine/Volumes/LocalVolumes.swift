@@ -87,6 +87,12 @@ struct LocalVolumes: Sendable {
         try finishRenaming(folder(name), to: volume.name)
     }
 
+    /// Gives a volume that is set aside its previous name back. If the daemon ends halfway, `load` sets it aside again.
+    func reinstate(_ name: String, as volume: Volume) throws {
+        if Files.exists(folder(name)) { try finishRenaming(folder(name), to: volume.name) }
+        try describe(volume, in: folder(volume.name))
+    }
+
     private func finishRenaming(_ former: String, to name: String) throws {
         try Files.unlink(former + "/hold")
         try Files.rename(former, to: folder(name))

@@ -25,6 +25,8 @@ public struct Volume: Codable, Sendable, Equatable {
     public var lineage: String?
     /// The ID of the `VolumeOperation` that brought it here.
     public var arrivedBy: String?
+    /// For a volume that a restore on another node has set aside: the labels that an undo gives back to it.
+    public var previousLabels: [String: String]?
 
     public init(name: String, createdAt: Timestamp = .zero) {
         self.name = name

@@ -25,6 +25,15 @@ struct RecoveryStep: Sendable {
     /// The lineage for the restored data of a volume of the driver `martlet`.
     private func staging(_ volume: NodeVolume) -> String { VolumeParts.lineage(from: "\(operation.id) \(volume.name)") }
 
+    /// The directory with the restored files of a volume.
+    private func fetched(_ volume: NodeVolume) -> String {
+        volume.lineage == nil ? incoming(volume) + "/_data" : parts.pool.data(of: staging(volume))
+    }
+
+    private func subpathRestore(of volume: NodeVolume, in directory: String) -> SubpathRestore? {
+        operation.subpaths?[volume.name].map { SubpathRestore(subpaths: $0, directory: directory, loop: parts.loop) }
+    }
+
     private func step(for folder: NodeVolume) -> FolderStep {
         FolderStep(volume: folder, operation: operation, folders: parts.folders)
     }
@@ -46,6 +55,7 @@ struct RecoveryStep: Sendable {
             } catch let error where error.isDamagedBackup {
                 throw Damage(volume: volume.name, description: "\(error)")
             }
+            try await subpathRestore(of: volume, in: folder)?.select()
             if volume.lineage == nil, !volume.isFolder {
                 try Files.write(incoming(volume) + ".inode", try Self.inode(of: folder))
             }
@@ -62,7 +72,7 @@ struct RecoveryStep: Sendable {
         }
         try Volume.check(name: volume.name)
         guard volume.lineage != nil else {
-            let folder = incoming(volume) + "/_data"
+            let folder = fetched(volume)
             try await runOnThread(named: "volume") { try Files.remove(folder) }
             try Files.createDirectories(Files.parent(of: incoming(volume)), mode: 0o700)
             try Files.createDirectories(folder, mode: 0o711)
@@ -74,13 +84,22 @@ struct RecoveryStep: Sendable {
         try await parts.pool.delete(staging(volume))
         try await parts.pool.change(staging(volume), describedAs: staged) { try await $0.createData() }
         try await parts.pool.grow(adding: volume.size ?? 0)
-        return parts.pool.data(of: staging(volume))
+        return fetched(volume)
     }
 
     /// Makes the restored files the data of the volumes. No container uses these.
     ///
     /// - Returns: a message for each folder that had content.
     func install(_ snapshots: [String: String]) async throws -> [String] {
+        // These copies can fail, so they come before any data is replaced.
+        for wanted in operation.volumes where !wanted.isFolder {
+            guard let restore = subpathRestore(of: wanted, in: fetched(wanted)), restore.needsMerge else { continue }
+            try await volumes.hold(wanted.name, by: operation.id)
+            guard let current = volumes.store.volume(wanted.name).flatMap(volumes.store.folder) else {
+                throw EngineError(.notFound, "the node no longer has the volume \(wanted.name)")
+            }
+            try await restore.merge(with: current)
+        }
         var warnings: [String?] = []
         // Sorted by name, so that a folder comes before those inside it.
         for wanted in operation.volumes where wanted.isFolder {
@@ -104,7 +123,7 @@ struct RecoveryStep: Sendable {
     private func installVolumes() async throws {
         for wanted in operation.volumes where !wanted.isFolder {
             guard let own = volumes.store.volume(wanted.name) else {
-                try await create(wanted)
+                try await create(wanted, from: fetched(wanted))
                 continue
             }
             if own.arrivedBy == operation.id { continue }
@@ -113,7 +132,7 @@ struct RecoveryStep: Sendable {
             else { throw EngineError(.invalid, "it has another volume \(wanted.name)") }
             try await volumes.hold(own.name, by: operation.id)
             if let lineage = own.lineage {
-                try await replaceSubvolume(of: own, lineage, by: parts.pool.data(of: staging(wanted)))
+                try await replaceSubvolume(of: own, lineage, by: fetched(wanted))
             } else {
                 try await replace(folder, of: own, by: incoming(wanted))
             }
@@ -122,14 +141,15 @@ struct RecoveryStep: Sendable {
         }
     }
 
-    private func create(_ wanted: NodeVolume) async throws {
+    /// - Parameter data: for the driver `martlet`, the subvolume with its files.
+    func create(_ wanted: NodeVolume, from data: String) async throws {
         var volume = Volume(wanted, labels: wanted.labels ?? [:], at: parts.loop.time.wall)
         volume.arrivedBy = operation.id
         guard let lineage = wanted.lineage else { return try await volumes.install(volume, from: incoming(wanted)) }
         try await parts.discardData(of: lineage, preparedBy: operation.id)
         try await parts.rescueData(of: lineage)
         try await parts.pool.change(lineage, describedAs: NodeVolume(volume)) {
-            try await $0.createData(from: parts.pool.data(of: staging(wanted)))
+            try await $0.createData(from: data)
             $0.index.preparedBy = operation.id
         }
         if volume.settings.failsOver { try await parts.leases.begin(lineage) }

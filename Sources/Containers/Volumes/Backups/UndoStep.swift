@@ -4,6 +4,8 @@ import Platform
 
 /// A node's part in undoing a restore: the data that the restore has replaced and the current data change places. Nothing is copied or
 /// deleted, and each step can be repeated after a crash.
+///
+/// After a restore on another node, this node has only the replaced data, which gets its name back.
 struct UndoStep: Sendable {
     private let restores: [(name: String, restore: ClusterVolume.Restore)]
     private let operation: VolumeOperation
@@ -22,12 +24,15 @@ struct UndoStep: Sendable {
     static func mark(of name: String, before operationID: String) -> String { "\(operationID) \(name)" }
 
     private var volumes: ContainerVolumes { parts.volumes }
+    private var isInPlace: Bool { operation.sourceID == operation.targetID }
 
     /// Checks that all previous data exists, while the tasks still run.
     func prepare() async throws {
         for (name, restore) in restores {
             if NodeVolume.isFolder(name) {
                 guard try await step(for: name)?.prepareUndo(of: restore) == true else { throw gone(name) }
+            } else if !isInPlace {
+                _ = try aside(of: name, before: restore)
             } else if let lineage = volumes.store.volume(name)?.lineage {
                 _ = try await snapshotID(of: name, lineage, before: restore)
             } else {
@@ -45,6 +50,10 @@ struct UndoStep: Sendable {
                 try await step.install()
                 continue
             }
+            guard isInPlace else {
+                try await reinstate(name, before: restore)
+                continue
+            }
             try await volumes.hold(name, by: operation.id)
             if let lineage = volumes.store.volume(name)?.lineage {
                 let id = try await snapshotID(of: name, lineage, before: restore)
@@ -56,6 +65,29 @@ struct UndoStep: Sendable {
             // The tasks may start before this node learns that the operation is done.
             try await volumes.release(name, from: operation.id)
         }
+        // A directory inside another one has come back with that.
+        for inner in operation.volumes where !isInPlace && !restores.contains(where: { $0.name == inner.name }) {
+            _ = try await step(for: inner.name)?.installBackup(isFetched: false)
+        }
+    }
+
+    /// A volume of the driver `martlet` is created from a snapshot of the one that is set aside, which stays.
+    private func reinstate(_ name: String, before restore: ClusterVolume.Restore) async throws {
+        guard volumes.store.volume(name)?.arrivedBy != operation.id,
+            var wanted = operation.volumes.first(where: { $0.name == name })
+        else { return }
+        let previous = try aside(of: name, before: restore)
+        guard volumes.store.volume(name) == nil, (wanted.lineage == nil) == (previous.volume.lineage == nil) else {
+            throw EngineError(
+                .invalid, "it has another volume \(name), or the volume has changed its driver since the restore")
+        }
+        wanted.labels = previous.volume.previousLabels
+        guard wanted.lineage == nil else {
+            return try await RecoveryStep(operation: operation, parts: parts).create(wanted, from: previous.directory)
+        }
+        var volume = Volume(wanted, labels: wanted.labels ?? [:], at: previous.volume.createdAt)
+        volume.arrivedBy = operation.id
+        try await volumes.reinstate(previous.volume.name, as: volume)
     }
 
     private func step(for name: String) -> FolderStep? {

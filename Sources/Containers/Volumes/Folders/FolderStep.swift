@@ -22,6 +22,11 @@ struct FolderStep: Sendable {
         }
     }
 
+    /// For an undo: the restore of this folder.
+    private var undone: ClusterVolume.Restore? {
+        if case .undo(let restores) = operation.kind { restores[path] } else { nil }
+    }
+
     /// Exists once a recovery has chosen to keep the present content.
     private var keptMark: String { get async throws { try await folder.workFolder(operation.id) + "/kept" } }
 
@@ -86,6 +91,10 @@ struct FolderStep: Sendable {
     func prepareUndo(of restore: ClusterVolume.Restore) async throws -> Bool {
         let (folder, entry) = (try await folder, folders.store[path])
         let previous = folder.asidePath(at: restore.setAsideAt)
+        // A node that gives a directory up leaves an empty one where it is.
+        if restore.previousNodeID != nil {
+            return Files.exists(previous) || folder.kind == .directory && !folder.hasContent
+        }
         guard entry?.arrivedBy == restore.operationID, entry?.wasEmpty == true, kind == .directory, folder.kind != nil
         else {
             return Files.exists(previous)
@@ -112,7 +121,7 @@ struct FolderStep: Sendable {
                 entries[path]?.arrivedBy = operation.id
             }
         }
-        if case .undo(let restores) = operation.kind, let restore = restores[path] {
+        if let restore = undone {
             let previous = try await folder.asidePath(at: restore.setAsideAt)
             try await folder.install(previous)
             rmdir(previous)
@@ -137,7 +146,7 @@ struct FolderStep: Sendable {
             try await install()
         } else if !isDone, hasArrived, folder.kind == .mountPoint || !hasIncoming(folder) {
             try await install()
-            try await giveUp(as: .moved, at: operation.createdAt + .seconds(1))
+            try await giveUp(as: .moved, at: undone?.setAsideAt ?? operation.createdAt + .seconds(1))
         } else if !isDone, hasArrived {
             await folders.store.change { $0[path] = nil }
         }

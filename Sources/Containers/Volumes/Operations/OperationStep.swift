@@ -189,6 +189,16 @@ struct OperationStep: Sendable {
 
     // MARK: Both nodes
 
+    /// The mark of data that an undo can bring back: a restore on another node has replaced it, or its undo has failed.
+    private func undoMark(of volume: NodeVolume) -> String? {
+        switch (operation.phase, operation.kind) {
+        case (.done, .recovery): UndoStep.mark(of: volume.name, before: operation.id)
+        case (.failed, .undo(let restores)):
+            restores[volume.name].map { UndoStep.mark(of: volume.name, before: $0.operationID) }
+        default: nil
+        }
+    }
+
     /// The node that does not have the data now sets its volumes aside.
     private func cleanUp() async throws {
         let (isDone, isTarget) = (operation.phase == .done, operation.targetID == nodeID)
@@ -198,9 +208,11 @@ struct OperationStep: Sendable {
             if isDone && !isTarget, own != nil, own?.lineage == source.lineage {
                 try await volumes.hold(source.name, by: operation.id)
                 let reason = operation.course.formerData
-                try await parts.setAside(source.name, as: reason, keepsCopy: reason == .moved)
+                try await parts.setAside(
+                    source.name, as: reason, keepsCopy: reason == .moved, mark: undoMark(of: source))
             } else if !isDone, own?.arrivedBy == operation.id {
-                try await parts.setAside(source.name, as: .moved, keepsCopy: source.lineage != nil)
+                try await parts.setAside(
+                    source.name, as: .moved, keepsCopy: source.lineage != nil, mark: undoMark(of: source))
             } else if !isDone && isTarget, source.lineage == nil, let converted = arriving(source).lineage {
                 try await parts.pool.delete(converted)
             } else if !isDone {

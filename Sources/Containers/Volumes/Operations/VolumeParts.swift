@@ -50,11 +50,15 @@ struct VolumeParts: Sendable {
 
     /// Gives a volume another name, and a lineage of its own without copies.
     ///
-    /// - Parameter keepsCopy: whether its snapshots stay as a standby copy of the volume that it was.
-    func setAside(_ name: String, as reason: NodeVolume.SetAside, keepsCopy: Bool) async throws {
+    /// - Parameters:
+    ///   - keepsCopy: whether its snapshots stay as a standby copy of the volume that it was.
+    ///   - mark: by which an undo finds it. See `UndoStep.mark`.
+    func setAside(_ name: String, as reason: NodeVolume.SetAside, keepsCopy: Bool, mark: String? = nil) async throws {
         guard let volume = volumes.store.volume(name) else { return }
         if let lineage = volume.lineage, try await isLost(lineage, of: volume) { return try await volumes.remove(name) }
         try await volumes.setAside(name, as: reason, at: loop.time.wall) { aside in
+            aside.arrivedBy = mark
+            aside.previousLabels = mark == nil ? nil : volume.labels
             guard let lineage = volume.lineage else { return }
             (aside.lineage, aside.options) = (Self.lineage(after: volume), ["size": "1M"])
             try await pool.fork(lineage, into: NodeVolume(aside), keepsCopy: keepsCopy)

@@ -102,8 +102,8 @@ package struct MountingServices {
         uses(of: record).map { use in
             var saved = VolumeBackup.Use(
                 service: use.service.name ?? "", stack: use.service.spec.stack, paths: use.mounts.map(\.target))
-            let partial = use.mounts.filter { $0.volumeOptions?.subpath?.isEmpty == false }.map(\.target)
-            saved.partialPaths = partial.isEmpty ? nil : partial
+            let partial = use.mounts.filter { !$0.subpath.isEmpty }.map { ($0.target, $0.subpath) }
+            saved.subpaths = Dictionary(partial) { $1 }
             return saved
         }
     }
@@ -116,6 +116,11 @@ package struct MountingServices {
 extension String {
     /// An absolute path in its normal form. The name of a volume stays as it is.
     package var normalizedSource: String { hasPrefix(bytes: "/") ? FolderPath.normalized(self) : self }
+}
+
+extension Mount {
+    /// The part of its volume that it shows; empty for the whole.
+    var subpath: String { (volumeOptions?.subpath ?? "").split(byte: "/").filter { $0 != "." }.joined(separator: "/") }
 }
 
 extension ClusterTask {

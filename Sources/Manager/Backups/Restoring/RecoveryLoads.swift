@@ -33,13 +33,13 @@ package struct RecoveryLoads {
             var place = RecoveredPlace(
                 record.volume, of: record.hostname, .missing, note: "the backup has not saved it")
             switch selection.coverage(of: record) {
-            case .noData: continue
+            case .noData:
+                guard UnsavedData(selection: selection).writer(of: record) != nil else { continue }
+                place.note = "it is a directory of the system or on shared storage, which backups leave out"
             case .excluded:
                 place.state = .excluded
                 place.note = nil
-            case .leftOut(let reason):
-                place.note = reason.description
-                if record.volume.mounting != nil { place.state = .excluded }
+            case .leftOut(let reason): place.note = "the backup has left it out: \(reason)"
             case .saved: break
             }
             if !places.contains(where: place.isSame) { places.append(place) }

@@ -167,6 +167,7 @@ extension VolumeOperation {
         var rest = VolumeOperation(
             id: id, .recovery(backups: backups.filter { $0.key != name }), volumes.filter { $0.name != name },
             from: sourceID, to: targetID, at: createdAt)
+        rest.subpaths = subpaths
         rest.loads = loads
         rest.cancelledLoads = cancelledLoads
         return rest

@@ -64,11 +64,10 @@ struct BackupRoutes: VolumeRecordRoutes {
     private func listVolumes() throws -> HTTPResponse {
         let view = try api.view(for: request)
         let ids = try request.query["backup"].map { Set(try backup($0).volumeBackups) }
-        let name = request.query["name"]
-        let rows = view.all(VolumeBackup.self).filter { row in
-            guard ids?.contains(row.id) ?? view.snapshot.isListed(row) else { return false }
-            return name.map(row.isCalled) ?? true && scope.includes(row)
+        var rows = view.all(VolumeBackup.self).filter { row in
+            (ids?.contains(row.id) ?? view.snapshot.isListed(row)) && scope.includes(row)
         }
+        if let name = request.query["name"] { rows = RestoreTargets(view: view).backups(of: name, among: rows) }
         return try .json(
             rows.sorted { ($0.createdAt, $0.volume.name, $0.hostname) < ($1.createdAt, $1.volume.name, $1.hostname) })
     }

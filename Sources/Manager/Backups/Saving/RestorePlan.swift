@@ -21,8 +21,18 @@ package struct RestorePlan {
         let targets = RestoreTargets(view: rules.view)
         let rows = request.name == nil ? targets.rows(for: backup) : [backup]
         try rules.checkRights(forFolders: [backup.volume])
-        operations = try (rows.contains(backup) ? [backup] : rows).map { try rules.recovery(of: $0, request) }
-        if request.name == nil { warnings = targets.warnings(for: backup) }
+        var chosen = rows.contains(backup) ? [backup] : rows
+        if let name = request.volume, request.name == nil {
+            chosen = rows.filter { $0.isCalled(name) }
+            guard !chosen.isEmpty else {
+                throw Refusal(.invalid, "no service mounts \(name.prefix(255)) in place of \(backup.displayName)")
+            }
+        }
+        operations = try chosen.map { try rules.recovery(of: $0, request) }
+        if request.name == nil {
+            try addSubpaths(targets)
+            warnings = targets.warnings(for: backup, among: rows)
+        }
         warnOfNewPlaces(in: rules.view.snapshot)
         warnOfEarlierBackups(in: rules.view.snapshot)
     }
@@ -72,8 +82,9 @@ package struct RestorePlan {
         }
         let own = restored.filter { row in !shared.contains { row.isOf($0.record) } }
         try add(own.isEmpty ? restored : own, request, rules)
+        try addSubpaths(targets)
         warnings += shared.map { "\($0.reason), so it is not restored" }
-        warnings += rows(backup).flatMap { targets.warnings(for: $0) }
+        warnings += rows(backup).flatMap { targets.warnings(for: $0, among: restored) }
         warnOfNewPlaces(in: snapshot)
         warnOfEarlierBackups(in: snapshot)
         let saved = covering(backup)
@@ -155,13 +166,37 @@ package struct RestorePlan {
         operations.append(next)
     }
 
+    /// Tells the nodes where a backup goes to a mount with another subpath.
+    private mutating func addSubpaths(_ targets: RestoreTargets) throws(Refusal) {
+        for (index, operation) in operations.enumerated() {
+            for (name, id) in operation.backupRows {
+                guard let row = targets.view.snapshot.get(VolumeBackup.self, id),
+                    let subpaths = targets.subpaths(of: row, in: name)
+                else { continue }
+                guard operation.sourceID == operation.targetID else {
+                    throw Refusal(
+                        .invalid,
+                        "the backup of \(row.displayName) goes to \(name) with another subpath, which works only on the node of "
+                            + "\(name). 'clusterctl backup restore --as' restores it under a new name")
+                }
+                operations[index].subpaths = (operations[index].subpaths ?? [:]).merging([name: subpaths]) { $1 }
+            }
+        }
+    }
+
     private mutating func warnOfNewPlaces(in snapshot: Snapshot) {
         for operation in operations where !operation.sourceID.isEmpty {
             for volume in operation.volumes {
                 guard let row = operation.backupIDs[volume.name].flatMap({ snapshot.get(VolumeBackup.self, $0) }),
                     row.volume.name != volume.name
                 else { continue }
-                warnings.append("the backup of \(row.displayName) goes to \(volume.shortName), which has replaced it")
+                let subpaths = operation.subpaths?[volume.name]
+                let path = { (name: String, subpath: String?) in
+                    subpath?.isEmpty == false ? "\(name)/\(subpath ?? "")" : name
+                }
+                warnings.append(
+                    "the backup of \(path(row.displayName, subpaths?.saved)) goes to "
+                        + "\(path(volume.shortName, subpaths?.current)), which has replaced it")
             }
         }
     }

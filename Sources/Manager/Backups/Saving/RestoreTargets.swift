@@ -9,37 +9,106 @@ struct RestoreTargets {
     /// Only the mounts of its services count.
     var scope = BackupScope()
 
+    /// A place that a service mounts instead of the volume of a backup.
+    private struct Target: Equatable {
+        let record: ClusterVolume
+        /// Nil if both mounts show their whole source.
+        let subpaths: VolumeOperation.Subpaths?
+    }
+
     /// The backup once for each place that it is to fill, with the name and the node of that place.
     func rows(for row: VolumeBackup) -> [VolumeBackup] {
-        let snapshot = view.snapshot
-        var others: [ClusterVolume] = []
-        var isInUse = false
-        for slot in Set(row.slots + [row.volume.owner].compactMap(\.self)).sorted() {
-            guard let service = snapshot.service(usingSlot: slot), includes(service) else { continue }
-            let task = service.example(slot: slot.split(byte: ".").last.flatMap { Int($0) })
-            let use = row.uses?.first { $0.service == service.name }
-            let paths = row.volume.owner == slot ? [row.volume.target].compactMap(\.self) : use?.paths ?? []
-            for path in paths {
-                guard let record = place(of: task, at: path), record.volume.name != row.volume.name,
-                    use?.partialPaths?.contains(path) != true, canHold(row, record),
-                    !isSaved(record, at: path, with: row)
-                else {
-                    isInUse = true
-                    continue
-                }
-                if !others.contains(record) { others.append(record) }
-            }
-        }
+        let (others, isInUse) = targets(of: row)
         return (isInUse || others.isEmpty ? [row] : []) + others.map { Self.copy(of: row, for: $0) }
     }
 
     /// The rows of one backup for their current places. A place that was not in use at that time gives way to the one that was.
+    ///
+    /// An operation fills a volume from one row. So a row stays in its own place if it would fill only a part of a volume that another
+    /// row is for.
     func rows(for saved: [VolumeBackup]) -> [VolumeBackup] {
-        let all = saved.flatMap { row in rows(for: row).map { (row: $0, isMoved: $0.volume.name != row.volume.name) } }
-        let moved = all.filter(\.isMoved).map(\.row)
-        return all.filter { row, isMoved in
-            isMoved || !moved.contains { $0.volume.name == row.volume.name && $0.hostname == row.hostname }
-        }.map(\.row)
+        let all = saved.map { (own: $0, rows: rows(for: $0)) }
+        let isSame = { (one: VolumeBackup, other: VolumeBackup) in
+            one.volume.name == other.volume.name && one.hostname == other.hostname
+        }
+        let placed = all.flatMap { own, rows -> [(row: VolumeBackup, isMoved: Bool)] in
+            let free = rows.filter { row in
+                subpaths(of: own, in: row.volume.name)?.current.isEmpty != false
+                    || !all.contains { $0.own.id != own.id && $0.rows.contains { isSame($0, row) } }
+            }
+            return (free.isEmpty ? [own] : free).map { ($0, $0.volume.name != own.volume.name) }
+        }
+        let moved = placed.filter(\.isMoved).map(\.row)
+        return placed.filter { row, isMoved in isMoved || !moved.contains { isSame($0, row) } }.map(\.row)
+    }
+
+    /// The backups of the volume with this name. If it has none, those of the volumes that it has replaced.
+    func backups(of name: String, among saved: [VolumeBackup]) -> [VolumeBackup] {
+        let own = saved.filter { $0.isCalled(name) }
+        return own.isEmpty ? saved.filter { rows(for: $0).contains { $0.isCalled(name) } } : own
+    }
+
+    /// Nil if the whole backup replaces the whole volume of that name.
+    func subpaths(of row: VolumeBackup, in name: String) -> VolumeOperation.Subpaths? {
+        targets(of: row).others.first { $0.record.volume.name == name }?.subpaths
+    }
+
+    /// The other places that the services of a backup mount at its paths, and whether one of them still needs the backup's own.
+    private func targets(of row: VolumeBackup) -> (others: [Target], isInUse: Bool) {
+        var others: [Target] = []
+        var isInUse = false
+        for (task, records) in users(of: row) {
+            let use = row.uses?.first { $0.service == task.serviceName }
+            let paths = row.volume.owner == task.slotName ? [row.volume.target].compactMap(\.self) : use?.paths ?? []
+            for path in paths {
+                let mount = task.spec.containerSpec?.mounts?.first { $0.target == path }
+                let subpaths = VolumeOperation.Subpaths(
+                    saved: use?.subpaths?[path] ?? "", current: mount?.subpath ?? "")
+                let isWhole = subpaths.saved.isEmpty && subpaths.current.isEmpty
+                let isKnown = use?.subpaths != nil || row.volume.owner != nil
+                guard let record = place(of: task, at: path, among: records), record.volume.name != row.volume.name,
+                    canHold(row, record), !isSaved(record, at: path, with: row),
+                    isWhole || isKnown && mount?.readOnly != true && restoresSubpaths(record)
+                else {
+                    isInUse = true
+                    continue
+                }
+                let target = Target(record: record, subpaths: isWhole ? nil : subpaths)
+                if !others.contains(target) { others.append(target) }
+            }
+        }
+        let single = others.filter { target in others.count { $0.record == target.record } == 1 }
+        return (single, isInUse || single.count < others.count)
+    }
+
+    /// A task like those that have used the volume, with the records of its node that it may mount now.
+    private func users(of row: VolumeBackup) -> [(task: ClusterTask, records: [ClusterVolume])] {
+        let snapshot = view.snapshot
+        // Rows list no slots for global services.
+        let global = (row.uses ?? []).flatMap { snapshot.named(Service.self, $0.service) }.filter {
+            $0.spec.isGlobal && includes($0)
+        }
+        var users = global.map { service in
+            (
+                task: service.example(slot: nil),
+                records: snapshot.all(ClusterVolume.self) { $0.hostname == row.hostname }
+            )
+        }
+        for slot in Set(row.slots + [row.volume.owner].compactMap(\.self)).sorted() {
+            guard let service = snapshot.service(usingSlot: slot), includes(service) else { continue }
+            let task = service.example(slot: slot.split(byte: ".").last.flatMap { Int($0) })
+            users.append((task, snapshot.volumes(boundTo: slot)))
+        }
+        return users
+    }
+
+    /// An earlier leader would drop the subpaths from the operation, and an earlier node would ignore them.
+    private func restoresSubpaths(_ record: ClusterVolume) -> Bool {
+        record.volume.folderKind != .file
+            && !view.snapshot.contains(Node.self) {
+                ($0.id == record.nodeID || $0.currentRole == .manager)
+                    && !$0.reaches(dispatchLevel: DispatchLevel.subpathRestores)
+            }
     }
 
     private func includes(_ service: Service) -> Bool {
@@ -47,15 +116,13 @@ struct RestoreTargets {
             && (scope.service == nil || scope.service?.lowercased() == service.name?.lowercased())
     }
 
-    /// The volume or directory that the slot mounts as a whole at a path. If its service names one that does not exist yet, this is the
+    /// The volume or directory that the task mounts at a path. If its service names one that does not exist yet, this is the
     /// one that the slot has last used, from which the data is copied.
-    private func place(of task: ClusterTask, at path: String) -> ClusterVolume? {
+    private func place(of task: ClusterTask, at path: String, among records: [ClusterVolume]) -> ClusterVolume? {
         let snapshot = view.snapshot
-        let mount = task.spec.containerSpec?.mounts?.first { $0.target == path }
-        guard mount?.volumeOptions?.subpath?.isEmpty != false else { return nil }
-        let named = snapshot.volumes(boundTo: task.slotName).first { record in
+        let named = records.first { record in
             let node = snapshot.read(Node.self, record.nodeID, \.description)
-            return record.state == .present && record.isReleased != true
+            return record.state == .present && record.isReleased != true && record.volume.mounting == nil
                 && task.mounts(of: record, node).contains { $0.target == path }
         }
         let last = task.formerUses(in: snapshot).first {
@@ -65,9 +132,12 @@ struct RestoreTargets {
     }
 
     /// A warning for each service that has left the place of a backup for one which the backup cannot fill.
-    func warnings(for row: VolumeBackup) -> [String] {
+    ///
+    /// - Parameter restored: the rows that the restore uses, as `rows(for:)` returns them.
+    func warnings(for row: VolumeBackup, among restored: [VolumeBackup]) -> [String] {
         guard row.volume.owner == nil else { return [] }
-        let names = rows(for: row).map(\.volume.name)
+        let names = restored.filter { $0.id == row.id }.map(\.volume.name)
+        let reachable = rows(for: row).map(\.volume.name)
         return (row.uses ?? []).compactMap { use -> String? in
             guard let service = view.snapshot.named(Service.self, use.service).first, view.shows(service),
                 includes(service),
@@ -78,8 +148,12 @@ struct RestoreTargets {
             else { return nil }
             let changes = DataChange.all(of: view.snapshot.firstTask(of: service), view.snapshot)
             guard !changes.contains(where: { $0.outcome == .copy && names.contains($0.use.source) }) else { return nil }
+            let remedy =
+                reachable == [source]
+                ? "Run 'clusterctl backup restore \(row.displayName) --backup \(row.backupID)' afterwards"
+                : "Copy them there, or deploy the previous mount"
             return "\(use.service) now mounts \(source) at \(mount.target), and does not get the restored files of "
-                + "\(row.displayName). Copy them there, or deploy the previous mount"
+                + "\(row.displayName). \(remedy)"
         }
     }
 
@@ -95,10 +169,13 @@ struct RestoreTargets {
             }
     }
 
-    private static func copy(of row: VolumeBackup, for record: ClusterVolume) -> VolumeBackup {
+    private static func copy(of row: VolumeBackup, for target: Target) -> VolumeBackup {
+        let record = target.record
         var copy = row
         copy.volume = record.volume
-        copy.volume.size = row.volume.size
+        // The node copies the rest of a volume of which only a part is restored.
+        let rest = target.subpaths?.current.isEmpty == false ? record.volume.size ?? 0 : 0
+        copy.volume.size = row.volume.size.map { $0 &+ rest }
         copy.hostname = record.hostname
         copy.slots = record.slots
         return copy

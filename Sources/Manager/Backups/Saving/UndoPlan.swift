@@ -4,7 +4,7 @@ import Planning
 import Platform
 import Store
 
-/// The operations that undo the last restore of a volume, a service, a stack or the cluster: one for each node. Pure.
+/// The operations that undo the last restore of a volume, a service, a stack or the cluster: one for each pair of nodes. Pure.
 struct UndoPlan {
     private static let warningLimit = 20
 
@@ -28,7 +28,7 @@ struct UndoPlan {
             let subject = (named?.title ?? scope.title).map { " of \($0.prefix(300))" } ?? ""
             throw Refusal(
                 .notFound,
-                "there is no restore\(subject) to undo. Only the last restore of a backup on the same node can be undone"
+                "there is no restore\(subject) to undo. Only the last restore of a volume can be undone, until the volume moves"
             )
         }
         restoredAt = time
@@ -38,11 +38,15 @@ struct UndoPlan {
         let loading = view.snapshot.volumesWithLoads.flatMap { $0.loads ?? [] }.map(\.slot).filter { slot in
             wanted.contains { $0.slotsAndOwner.contains(slot) }
         }
-        let chosen = together.filter { wanted.contains($0) || $0.slotsAndOwner.contains(where: loading.contains) }
-        others = together.filter { !chosen.contains($0) }
-        operations = try Dictionary(grouping: chosen, by: \.nodeID).sorted { $0.key < $1.key }.map {
-            try rules.undo($0.value, on: $0.key)
+        // The volumes that have come from another node go back together.
+        let moved = wanted.compactMap(\.lastRestore).filter { $0.previousNodeID != nil }.map(\.operationID)
+        let chosen = together.filter {
+            wanted.contains($0) || $0.slotsAndOwner.contains(where: loading.contains)
+                || moved.contains($0.lastRestore?.operationID ?? "")
         }
+        others = together.filter { !chosen.contains($0) }
+        let byNodes = Dictionary(grouping: chosen) { "\($0.nodeID) \($0.lastRestore?.previousNodeID ?? "")" }
+        operations = try byNodes.sorted { $0.key < $1.key }.map { try rules.undo($0.value, on: $0.value[0].nodeID) }
     }
 
     /// The operations as the API shows them. The last one has the warnings.

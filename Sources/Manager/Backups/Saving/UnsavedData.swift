@@ -41,12 +41,17 @@ struct UnsavedData {
             && !service.spec.isOneTimeCommand && choice ?? !selection.needsLabel
     }
 
+    /// For a directory that backups leave out: a service that writes to it, unless a label has excluded it.
+    func writer(of record: ClusterVolume) -> MountingServices.Use? {
+        guard Self.isUnsavedDirectory(record) else { return nil }
+        let writers = selection.services.uses(of: record).filter(\.writes)
+        guard !writers.contains(where: { $0.backupChoice == false }) else { return nil }
+        return writers.first { isWanted($0.service, choice: $0.backupChoice) }
+    }
+
     private var directories: [String] {
         snapshot.all(ClusterVolume.self, where: Self.isUnsavedDirectory).compactMap { record -> String? in
-            let writers = selection.services.uses(of: record).filter(\.writes)
-            guard !writers.contains(where: { $0.backupChoice == false }),
-                let use = writers.first(where: { isWanted($0.service, choice: $0.backupChoice) })
-            else { return nil }
+            guard let use = writer(of: record) else { return nil }
             let (fact, fix) =
                 record.volume.folderKind == .shared
                 ? ("is left out of backups: it is on shared storage", "Save it in another way")

@@ -40,35 +40,6 @@ extension OperationRules {
         return try relocation(of: group, to: try chosen ?? bestTarget(for: group), from: backups)
     }
 
-    /// Brings back the data that the last restore of these volumes has replaced. They are on one node.
-    package func undo(_ records: [ClusterVolume], on nodeID: String) throws -> VolumeOperation {
-        let (snapshot, names) = (view.snapshot, records.map(\.volume.name))
-        let inside = snapshot.volumes(onNode: nodeID).filter { other in
-            !other.slots.isEmpty && !names.contains(other.volume.name)
-                && FolderPath.root(of: other.volume.name, among: names) != nil
-        }
-        let group = VolumeGroup(of: records + inside, on: nodeID, snapshot)
-        try checkRights(for: group)
-        guard let node = snapshot.get(Node.self, nodeID), node.status.state == .ready else {
-            throw Refusal(.invalid, "\(snapshot.hostname(of: nodeID)), which has the previous data, is not ready")
-        }
-        guard node.reaches(dispatchLevel: DispatchLevel.undo) else {
-            throw Refusal(
-                .invalid, "\(node.description.hostname) runs an earlier version of clusterd. Upgrade it first")
-        }
-        try refuseBusy(group.names, on: nodeID)
-        if let reason = records.compactMap(sharing).first ?? group.obstacle(to: records + inside) {
-            throw Refusal(.invalid, reason)
-        }
-        let restores = Dictionary(records.compactMap { record in record.lastRestore.map { (record.volume.name, $0) } })
-        { $1 }
-        // The names of directories that are set aside differ only in their seconds.
-        let time = restores.values.reduce(now) { max($0, $1.replacedAt + .seconds(1)) }
-        return VolumeOperation(
-            id: identifiers.next(), .undo(restores: restores), (records + inside).map(\.volume), from: nodeID,
-            to: nodeID, at: time)
-    }
-
     /// A task that has just lost its binding is about to create the volume, on a node that is not known yet.
     private func refuseWhileStarting(_ slots: [String]) throws(Refusal) {
         for slot in slots {

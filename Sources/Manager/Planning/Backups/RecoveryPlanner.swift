@@ -58,6 +58,15 @@ package struct RecoveryPlanner {
         }
     }
 
+    /// Stores that a volume without slots was restored on another host. Nothing else would link the new record to its backup.
+    static func noteArrival(of record: ClusterVolume, on hostname: String, _ draft: inout Draft) {
+        guard let row = record.awaitedBackup.flatMap({ draft.snapshot.get(VolumeBackup.self, $0) }),
+            record.slots.isEmpty, row.hostname != hostname, var configuration = draft.snapshot.backupConfiguration
+        else { return }
+        configuration.note(RecoveredPlace(row.volume, of: row.hostname, .restored, note: "on \(hostname)"))
+        draft.put(configuration)
+    }
+
     private func step(for group: VolumeGroup, among nodes: [Node]) -> Step {
         let (snapshot, first) = (trial.snapshot, group.records.first { $0.awaitedBackup != nil } ?? group.records[0])
         let open = snapshot.operations.filter { !$0.phase.isOver }

@@ -91,18 +91,23 @@ extension VolumeBackup {
 extension BackupConfiguration {
     /// The most warnings that the recovery of a cluster leaves.
     package static let recoveryWarningLimit = 100
+
+    /// Stores the outcome for one place, if the cluster was recovered. At the limit, a missing place is the last to be dropped.
+    mutating func note(_ place: RecoveredPlace) {
+        guard var places = recoveredPlaces?.filter({ !$0.isSame(as: place) }) else { return }
+        if places.count >= 2 * RecoveredPlace.limit {
+            places.remove(at: places.firstIndex { $0.state != .missing } ?? 0)
+        }
+        recoveredPlaces = places + [place]
+    }
 }
 
 extension Transaction {
     /// Records that the recovery of the cluster has left a volume as it has survived on its host.
     package mutating func noteKept(_ volume: NodeVolume, of hostname: String, hasBackup: Bool) throws {
-        guard var configuration = snapshot.backupConfiguration, let places = configuration.recoveredPlaces else {
-            return
-        }
+        guard var configuration = snapshot.backupConfiguration, configuration.recoveredPlaces != nil else { return }
         let note = hasBackup ? "'clusterctl backup restore \(volume.shortName)' goes back to the backup" : nil
-        let place = RecoveredPlace(volume, of: hostname, .kept, note: note)
-        configuration.recoveredPlaces = (places.filter { !$0.isSame(as: place) } + [place]).suffix(
-            2 * RecoveredPlace.limit)
+        configuration.note(RecoveredPlace(volume, of: hostname, .kept, note: note))
         try put(configuration)
     }
 }

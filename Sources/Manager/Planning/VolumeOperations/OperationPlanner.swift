@@ -126,12 +126,19 @@ enum OperationPlanner {
     /// Records which restore can be undone. The previous content of a directory includes that of the directories inside it.
     private static func noteRestore(_ operation: VolumeOperation, _ draft: inout Draft) {
         let names = operation.volumes.map(\.name)
+        let isInPlace = operation.sourceID == operation.targetID
+        // Another node keeps the previous data only if it has all of it, and no load was pending there.
+        let hasPrevious =
+            isInPlace
+            || operation.unfinishedRestores == nil
+                && names.allSatisfy { draft.snapshot.volume($0, on: operation.sourceID)?.state == .present }
         for var record in names.compactMap({ draft.snapshot.volume($0, on: operation.targetID) }) {
             let isInside = names.contains { $0 != record.volume.name && Files.isWithin(record.volume.name, $0) }
             switch operation.kind {
             case .recovery:
                 record.awaitedBackup = nil
-                record.lastRestore = isInside ? nil : DumpPlanner.restore(of: record, by: operation, draft.snapshot)
+                record.lastRestore =
+                    isInside || !hasPrevious ? nil : DumpPlanner.restore(of: record, by: operation, draft.snapshot)
             case .undo:
                 record.lastRestore = nil
                 // A pending dump must not be loaded over the data that has come back.
@@ -144,7 +151,11 @@ enum OperationPlanner {
 
     /// A round may be committed in part, so each write here is right with only those before it, and can be made again.
     private static func handOver(_ operation: VolumeOperation, _ draft: inout Draft) {
-        guard operation.sourceID != operation.targetID else { return noteRestore(operation, &draft) }
+        if operation.sourceID != operation.targetID { moveBindings(of: operation, &draft) }
+        noteRestore(operation, &draft)
+    }
+
+    private static func moveBindings(of operation: VolumeOperation, _ draft: inout Draft) {
         let group = VolumeGroup(of: operation, draft.snapshot)
         for lineage in operation.volumes.compactMap(\.lineage) {
             guard var copies = draft.snapshot.get(VolumeCopies.self, lineage) else { continue }
@@ -167,10 +178,12 @@ enum OperationPlanner {
                 arrived.loads = record.loads ?? arrived.loads
                 if arrived.volume.isFolder { arrived.volume.labels = record.volume.labels }
                 draft.put(volume: arrived)
+                RecoveryPlanner.noteArrival(of: record, on: arrived.hostname, &draft)
             }
             (record.slots, record.isReleased) = ([], true)
             record.uses = nil
             record.loads = nil
+            record.lastRestore = nil
             if record.state == .present { draft.put(volume: record) } else { draft.delete(volume: record.id) }
         }
     }

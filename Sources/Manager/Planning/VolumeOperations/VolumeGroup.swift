@@ -116,7 +116,9 @@ package struct VolumeGroup {
     }
 
     /// Why a node cannot take the volumes and run their tasks; nil if it can.
-    func objection(to target: Node, _ context: PlacementContext) -> String? {
+    ///
+    /// - Parameter staying: the volumes that do not go there, because the tasks use the node's own ones of these names.
+    func objection(to target: Node, _ context: PlacementContext, besides staying: [String] = []) -> String? {
         let host = target.description.hostname
         guard target.status.state == .ready, target.isActive else {
             return "\(host) is not ready, or is paused or drained"
@@ -125,7 +127,9 @@ package struct VolumeGroup {
         if records.contains(where: { $0.volume.lineage != nil }), !target.hasBtrfs {
             return "\(host) lacks the package btrfs-progs"
         }
-        if let name = names.first(where: { snapshot.volume($0, on: target.id).map(isInTheWay) == true }) {
+        if let name = names.first(where: {
+            !staying.contains($0) && snapshot.volume($0, on: target.id).map(isInTheWay) == true
+        }) {
             if NodeVolume.isFolder(name) {
                 return "\(host) has \(name) already. Rename or remove it there, or choose another node"
             }

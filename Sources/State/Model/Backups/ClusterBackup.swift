@@ -111,8 +111,8 @@ public struct VolumeBackup: ClusterObject {
         public var stack: String?
         /// Where its containers mount the volume.
         public var paths: [String]
-        /// Those of `paths` at which only a subdirectory of the volume is mounted.
-        public var partialPaths: [String]?
+        /// The subpath of the volume for each of `paths` at which only a part of it is mounted. Nil in backups of earlier versions.
+        public var subpaths: [String: String]?
 
         public init(service: String, stack: String?, paths: [String]) {
             self.service = service
@@ -124,7 +124,7 @@ public struct VolumeBackup: ClusterObject {
             case service = "Service"
             case stack = "Stack"
             case paths = "Paths"
-            case partialPaths = "PartialPaths"
+            case subpaths = "Subpaths"
         }
     }
 

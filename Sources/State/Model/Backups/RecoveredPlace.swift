@@ -8,7 +8,7 @@ public struct RecoveredPlace: Codable, Sendable, Equatable {
         case kept
         /// Its backup is restored when its host joins.
         case waiting
-        /// A label or its driver keeps it out of backups.
+        /// A user has kept it out of backups.
         case excluded
         case missing
         case damaged

@@ -32,7 +32,7 @@ public struct ClusterVolume: ClusterObject {
         }
     }
 
-    /// The restore of a backup in place. The node finds the replaced data by these values.
+    /// The restore of a backup. The node finds the replaced data by these values.
     public struct Restore: Codable, Sendable, Equatable {
         public var operationID: String
         /// When it began. All volumes that one undo brings back have the same time. See `VolumeOperation.restoreTime`.
@@ -41,12 +41,15 @@ public struct ClusterVolume: ClusterObject {
         public var setAsideAt: Timestamp
         /// When the last operation began that has replaced the data. A repeated restore changes only this.
         public var replacedAt: Timestamp
+        /// The node that has the replaced data, if the backup was restored on another one.
+        public var previousNodeID: String?
 
         public init(by operation: VolumeOperation) {
             operationID = operation.id
             time = operation.restoreTime
             setAsideAt = operation.createdAt
             replacedAt = operation.createdAt
+            previousNodeID = operation.sourceID == operation.targetID ? nil : operation.sourceID
         }
 
         enum CodingKeys: String, CodingKey {
@@ -54,6 +57,7 @@ public struct ClusterVolume: ClusterObject {
             case time = "Time"
             case setAsideAt = "SetAsideAt"
             case replacedAt = "ReplacedAt"
+            case previousNodeID = "PreviousNodeID"
         }
     }
 

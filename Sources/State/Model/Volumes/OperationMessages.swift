@@ -10,6 +10,8 @@ public struct OperationRequest: Codable, Sendable, Equatable {
     public var options: [String: String]?
     /// For a backup: the name of a new volume that gets its files.
     public var name: String?
+    /// For a backup of a volume that services have replaced: the one of their current volumes that gets its files.
+    public var volume: String?
     /// Whether the tasks may start without those of their volumes that have no copy, or no backup.
     public var allowsEmpty: Bool?
     /// For a backup: whether a database starts on the files as the backup has them, without loading a dump.
@@ -24,6 +26,7 @@ public struct OperationRequest: Codable, Sendable, Equatable {
         case bandwidth = "Bandwidth"
         case options = "DriverOpts"
         case name = "Name"
+        case volume = "Volume"
         case allowsEmpty = "AllowEmpty"
         case startsAsIs = "AsIs"
         case isPlan = "Plan"

@@ -19,8 +19,8 @@ public struct VolumeOperation: ClusterObject {
         case recovery(backups: [String: String])
         /// The only volume gets the driver `martlet` on its own node. Needs `CommandLevel.stackBackups` and `DispatchLevel.dataGuard`.
         case conversion(options: [String: String])
-        /// The node brings back the data that a recovery has replaced, by the name of each volume. A directory inside another one has no
-        /// entry. Needs `CommandLevel.pinsAndUndo` and `DispatchLevel.undo`.
+        /// The target brings back the data that a recovery has replaced, by the name of each volume. A directory inside another one has no
+        /// entry. The source has the restored data, and may be the target too. Needs `CommandLevel.pinsAndUndo` and `DispatchLevel.undo`.
         case undo(restores: [String: ClusterVolume.Restore])
     }
 
@@ -57,6 +57,18 @@ public struct VolumeOperation: ClusterObject {
         }
     }
 
+    /// The parts of volumes that a service has mounted at one path. An empty subpath stands for the whole.
+    public struct Subpaths: Codable, Sendable, Equatable {
+        /// At the time of the backup.
+        public var saved: String
+        public var current: String
+
+        public init(saved: String, current: String) {
+            self.saved = saved
+            self.current = current
+        }
+    }
+
     public let id: String
     public var version = ObjectVersion()
     public var createdAt: Timestamp
@@ -79,6 +91,8 @@ public struct VolumeOperation: ClusterObject {
     public var isHeld: Bool?
     /// For the recovery of a cluster: the times of the backups of folders. A folder that has survived with newer files stays as it is.
     public var survivorsAfter: [String: Timestamp]?
+    /// For a recovery: the volumes that get only a part of their backup, or only in one part. Needs `DispatchLevel.subpathRestores`.
+    public var subpaths: [String: Subpaths]?
     /// For a recovery: the dumps that are loaded after it.
     public var loads: [DumpLoad]?
     /// For a recovery: the slots whose earlier `DumpLoad` it ends.

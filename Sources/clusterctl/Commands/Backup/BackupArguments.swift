@@ -110,6 +110,11 @@ extension Session {
         }
         // A volume that has moved has one node in each backup.
         let together = Dictionary(grouping: all, by: \.backupID).values.first { $0.count > 1 }
+        if case let names = Set((together ?? []).map(\.displayName)).sorted(), names.count > 1 {
+            throw Failure(
+                Terminal.harmless(
+                    "\(name) has replaced several volumes: \(names.joined(separator: ", ")). Name one of them"))
+        }
         guard
             let hosts = together?.map(\.hostname)
                 ?? (arguments.flag("backup") && all.count > 1 ? all.map(\.hostname) : nil)

@@ -64,6 +64,9 @@ enum BackupRestore: Command {
         }
         var request = OperationRequest(target: arguments.positionals.dropFirst().first)
         request.name = arguments.value("as")
+        if case let place = NodeVolume.isFolder(name) ? FolderPath.normalized(name) : name, !backup.isCalled(place) {
+            request.volume = place
+        }
         try await run(
             request, at: [backup.id, "restore"], from: "the backup of \(backup.title)", arguments, in: session)
     }

@@ -13,7 +13,7 @@ enum BackupUndo: Command {
             .flag("yes", short: "y", "Do not ask for confirmation"), .flag("detach", short: "d", "Do not wait"),
         ],
         notes: [
-            "Without arguments, it undoes the last restore. A restore on another node cannot be undone.",
+            "Without arguments, it undoes the last restore. After a restore on another node, the tasks go back to their previous node.",
             "The tasks restart. The restored data, with all that was written since, is set aside or kept as a snapshot.",
         ],
         examples: [.init("clusterctl backup undo --stack shop", "Undo the last restore of this stack")])

@@ -80,6 +80,9 @@ extension OperationSummary {
             return "use the copy of \(subject) on \(target)\(age)" + (slots.isEmpty ? "" : ", and start \(tasks) there")
         case "recovery" where source != target:
             return "restore \(subject) on \(target)" + (slots.isEmpty ? "" : ", and start \(tasks) there")
+        case "undo" where source != target:
+            return "bring \(subject) back from \(source) to \(target)"
+                + (slots.isEmpty ? "" : ", and start \(tasks) there")
         default: return "replace the data of \(subject) on \(target)" + (slots.isEmpty ? "" : ", and restart \(tasks)")
         }
     }
@@ -118,7 +121,7 @@ extension OperationSummary {
             "\(subject) restored on \(target)"
                 + (source == target ? ". Its previous data is kept, and 'clusterctl backup undo' brings it back" : "")
         case "undo":
-            "the restore of \(subject) on \(target) is undone. The restored data is set aside, or kept as a snapshot"
+            "the restore of \(subject) on \(source) is undone. The restored data is set aside, or kept as a snapshot"
         default: "\(subject) is restored. Its state before that is kept as a snapshot"
         }
     }

@@ -86,6 +86,37 @@ import Testing
         #expect(cluster.world.nodes("db") == ["new-other"])
     }
 
+    @Test func volumeWithoutSlotsIsListedAfterItsRestoreOnAnotherHost() async throws {
+        var cluster = try BackedUpCluster()
+        try cluster.world.report([NodeVolume(name: "notes")], from: "node3")
+        try await cluster.recover(on: "other")
+        try cluster.finishOperation()
+        #expect(cluster.listing.places?.map(\.state) == [.restored, .waiting])
+        let backup = try #require(cluster.world.snapshot.all(VolumeBackup.self).first { $0.volume.name == "notes" })
+        let rules = OperationRules(view: AccessView(whole: cluster.world.snapshot), now: cluster.world.now)
+        let operation = try rules.recovery(of: backup, OperationRequest(target: "new-other"))
+        try cluster.world.commit { try $0.put(operation) }
+        try cluster.world.settle()
+        try cluster.finishOperation()
+        #expect(cluster.listing.places?.last == RecoveredPlace(backup.volume, of: "node3", .restored, note: "on other"))
+    }
+
+    @Test(
+        arguments: [(nil, RecoveredPlace.State.missing), ([BackupLabel.include: "false"], .excluded)]
+            as [([String: String]?, RecoveredPlace.State)])
+    func dataThatBackupsLeaveOutIsMissingUnlessAUserHasExcludedIt(
+        labels: [String: String]?, state: RecoveredPlace.State
+    ) async throws {
+        var cluster = try BackedUpCluster()
+        let options = ["device": "/dev/sdb", "type": "ext4"]
+        try cluster.world.deploy("app", volumes: ["disk"], labels: labels, on: "node.hostname==node3")
+        var disk = NodeVolume(name: "disk")
+        disk.mounting = NodeVolume.mounting(driver: "local", options: options)
+        try cluster.world.report([disk], from: "node3")
+        try await cluster.recover(on: "other")
+        #expect(cluster.listing.places?.first { $0.name == "disk" }?.state == state)
+    }
+
     @Test func volumeThatNoNodeCanTakeNamesTheHostItWaitsFor() async throws {
         var cluster = try BackedUpCluster()
         try cluster.world.deploy("app", volumes: ["files"], on: "node.hostname==node3")

@@ -58,14 +58,76 @@ import Testing
         #expect(summaries.map(\.volumes) == [["new", "old"]] && summaries.last?.warnings == nil)
     }
 
-    @Test func mountOfASubdirectoryIsNotFilledAndThePlanSaysSo() async throws {
-        var part = Mount(type: .volume, source: "new", target: "/v0")
+    private func mount(_ source: String, subpath: String, at target: String = "/v0") -> Mount {
+        var part = Mount(type: .volume, source: source, target: target)
         part.volumeOptions = Mount.VolumeOptions()
-        part.volumeOptions?.subpath = "part"
-        let cluster = try await cluster(now: [part])
+        part.volumeOptions?.subpath = subpath
+        return part
+    }
+
+    @Test func backupFillsOnlyTheSubpathThatIsMountedNow() async throws {
+        let cluster = try await cluster(now: [mount("new", subpath: "part")])
+        let plan = try RestorePlan(try oldBackup(cluster), OperationRequest(), rules(cluster))
+        #expect(plan.operations.map(\.subpaths) == [["new": .init(saved: "", current: "part")]])
+        #expect(
+            summaries(plan, cluster).last?.warnings == ["the backup of old goes to new/part, which has replaced it"])
+    }
+
+    @Test func onlyTheSubpathThatWasMountedFillsTheCurrentVolume() async throws {
+        let before = [mount("old", subpath: "part")]
+        let cluster = try await cluster(now: FolderWorld.mounts(["new:/v0"])) {
+            $0.taskTemplate.containerSpec?.mounts = before
+        }
+        let plan = try RestorePlan(shop, from: nil, OperationRequest(), rules(cluster))
+        #expect(plan.operations.map(\.subpaths) == [["new": .init(saved: "part", current: "")]])
+    }
+
+    @Test func subpathIsNotFilledWhileItsNodeRunsAnEarlierVersion() async throws {
+        var cluster = try await cluster(now: [mount("new", subpath: "part")])
+        try cluster.world.change(Node.self, "node1") { $0.dispatchLevel = DispatchLevel.subpathRestores - 1 }
         let summaries = summaries(try RestorePlan(try oldBackup(cluster), OperationRequest(), rules(cluster)), cluster)
         #expect(summaries.map(\.volumes) == [["old"]])
         #expect(summaries.last?.warnings?.first?.hasPrefix("shop_db now mounts new at /v0, and does not get") == true)
+    }
+
+    @Test func twoBackupsForPartsOfOneVolumeStayInTheirPlacesWithACommandForEach() async throws {
+        let parts = [mount("new", subpath: "a"), mount("new", subpath: "b", at: "/v1")]
+        let cluster = try await cluster(now: parts) {
+            $0.taskTemplate.containerSpec?.mounts = FolderWorld.mounts(["old:/v0", "other:/v1"])
+        }
+        let summaries = summaries(try RestorePlan(shop, from: nil, OperationRequest(), rules(cluster)), cluster)
+        #expect(summaries.map(\.volumes) == [["old", "other"]])
+        #expect(summaries.last?.warnings?.count { $0.contains("Run 'clusterctl backup restore o") } == 2)
+    }
+
+    @Test func backupOfAGlobalServiceFillsTheCurrentVolumeOfItsNode() async throws {
+        var cluster = try BackedUpCluster()
+        try cluster.world.deploy("agent", volumes: ["old"]) { $0.mode = .global }
+        try cluster.world.report([NodeVolume(name: "old")], from: "node3")
+        try await cluster.run()
+        try cluster.world.updateService("agent") {
+            $0.taskTemplate.containerSpec?.mounts = FolderWorld.mounts(["new:/v0"])
+        }
+        try cluster.world.settle()
+        try cluster.world.report([NodeVolume(name: "new")], from: "node1")
+        try cluster.world.report([NodeVolume(name: "old"), NodeVolume(name: "new")], from: "node3")
+        let plan = try RestorePlan(try oldBackup(cluster), OperationRequest(), rules(cluster))
+        #expect(plan.operations.map { [$0.targetID] + $0.volumes.map(\.name) } == [["node3", "new"]])
+    }
+
+    @Test func currentVolumeNamesTheBackupOfThePreviousOneAndGetsItAlone() async throws {
+        var cluster = try BackedUpCluster()
+        for name in ["app", "reader"] { try cluster.world.deploy(name, volumes: ["old"], on: "node.hostname==node1") }
+        try await cluster.run()
+        try cluster.world.updateService("app") {
+            $0.taskTemplate.containerSpec?.mounts = FolderWorld.mounts(["new:/v0"])
+        }
+        try cluster.world.settle()
+        let (old, all) = (try oldBackup(cluster), cluster.world.snapshot.all(VolumeBackup.self))
+        #expect(RestoreTargets(view: rules(cluster).view).backups(of: "new", among: all) == [old])
+        var request = OperationRequest()
+        request.volume = "new"
+        #expect(try RestorePlan(old, request, rules(cluster)).operations.flatMap(\.volumes).map(\.name) == ["new"])
     }
 
     @Test func restoreStopsTheGlobalTaskOfItsNodeAndStartsItOnce() async throws {

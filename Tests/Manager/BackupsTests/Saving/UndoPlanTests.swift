@@ -53,6 +53,32 @@ import Testing
         #expect(warnings?.map { $0.hasPrefix("the volume pages on node3 was restored by the same command") } == [true])
     }
 
+    @Test func undoOfARestoreOnAnotherNodeBringsTheTaskBackOnceItsNodeHasCleanedUp() async throws {
+        var cluster = try BackedUpCluster()
+        try await cluster.run()
+        let backup = try #require(cluster.world.snapshot.all(VolumeBackup.self).first)
+        let rules = OperationRules(view: AccessView(whole: cluster.world.snapshot), now: cluster.world.now)
+        let restore = try rules.recovery(of: backup, OperationRequest(target: "node3"))
+        try cluster.world.commit { try $0.put(restore) }
+        try cluster.world.settle()
+        try cluster.finishOperation()
+        #expect(cluster.world.nodes("db") == ["node3"])
+        let refusal = #expect(throws: Refusal.self) { try plan(in: cluster.world) }
+        #expect(refusal?.description.hasPrefix("another operation on the volume data") == true)
+
+        try cluster.world.report([], from: "node2")
+        try cluster.world.change(VolumeOperation.self, restore.id) {
+            $0.steps = ["node2": .init(.done), "node3": .init(.done)]
+        }
+        let undo = try #require(try plan(in: cluster.world).operations.first)
+        #expect(undo.sourceID == "node3" && undo.targetID == "node2")
+        try cluster.world.commit { try $0.put(undo) }
+        try cluster.world.settle()
+        try cluster.finishOperation()
+        #expect(cluster.world.nodes("db") == ["node2"])
+        #expect(cluster.world.snapshot.all(ClusterVolume.self).allSatisfy { $0.lastRestore == nil })
+    }
+
     @Test func nodeOfAnEarlierVersionGetsNoUndo() async throws {
         var world = try await cluster().world
         try world.change(Node.self, "node2") { $0.dispatchLevel = DispatchLevel.undo - 1 }
