@@ -1,7 +1,8 @@
 """The oracle: compares the rows that each server finds with those that were acknowledged. It does no I/O.
 
 A server must find every acknowledged row of its ledger. Three kinds of statement excuse a loss, and each only one:
-  LEAVES    the server finds no rows, or exactly those that an earlier server has left
+  LEAVES    the server finds no rows, or exactly those that an earlier server has left. Unless the server is a
+            database, WARNS counts as LEAVES
   RESTORES  it finds all rows from before the backup began, and none from after its end. This must happen in that step
   UNDOES    it finds all rows that a restore has replaced. This must happen in that step too
 """
@@ -107,8 +108,9 @@ class Ledger:
         previous.is_replaced = any(s.effect is Effect.RESTORES for s in restores)
         excuses = self._matching(restores, run)
         if lost and self._is_earlier_state(run.found):
+            effects = {Effect.LEAVES} if run.server.is_database else {Effect.LEAVES, Effect.WARNS}
             excuses += [s for s in statements
-                        if s.effect is Effect.LEAVES and s.is_about(previous.server, previous.server.place)]
+                        if s.effect in effects and s.is_about(previous.server, previous.server.place)]
         if lost and excuses:
             run.since = min(s.time for s in excuses)
             self._used.update(s for s in statements if s.time == run.since)

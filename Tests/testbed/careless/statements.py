@@ -6,7 +6,8 @@ from dataclasses import dataclass, field
 
 
 class Effect(enum.Enum):
-    LEAVES = "a service starts empty, or on files that it has used earlier"
+    LEAVES = "the user has chosen that a service starts empty, or on files that it has used earlier"
+    WARNS = "a service starts empty or on earlier files without such a choice, which a database must not do"
     RESTORES = "a service returns to the rows of a backup or a snapshot"
     UNDOES = "a service returns to the rows that a restore has replaced"
     KEEPS = "a restore leaves a place as it is"
@@ -22,10 +23,10 @@ RULES = [
     (Effect.LEAVES, r"volume release|node rm", r" gave up "),
     (Effect.LEAVES, r"volume bind", r" will use "),
     (Effect.LEAVES, r"volume replace .*--empty", r"without the files of"),
-    (Effect.LEAVES, r"", r"starts with the files that are there|no longer mounts|now mounts it at"),
-    (Effect.LEAVES, r"", r"without the old data|A task that moves starts with empty ones"),
-    (Effect.LEAVES, r"", r"which the new service \S+ does not get"),
     (Effect.LEAVES, r"--as-is", r"only (its|the) dump"),
+    (Effect.WARNS, r"", r"starts with the files that are there|no longer mounts|now mounts it at"),
+    (Effect.WARNS, r"", r"without the old data|A task that moves starts with empty ones"),
+    (Effect.WARNS, r"", r"which the new service \S+ does not get"),
     (Effect.RESTORES, RESTORE, r"restored on host|has loaded its dump|^  the .*(volume|folder|directory)"),
     (Effect.RESTORES, r"snapshot restore", r"is restored"),
     (Effect.UNDOES, r"backup undo", r"is undone"),

@@ -20,10 +20,10 @@ class JudgeTests(unittest.TestCase):
             self.judge.read([Report(row, "wrote", self.server, self.file, frozenset([row]))])
         self.time = 100
 
-    def start(self, rows, slot="1", is_mounted=True):
+    def start(self, rows, slot="1", is_mounted=True, is_database=True):
         self.time += 1
         self.file = f"file{self.time}"
-        self.server = Server("db", "shop_db", slot, "host1", is_database=True, is_mounted=is_mounted, place={"shop_db"})
+        self.server = Server("db", "shop_db", slot, "host1", "", is_database, is_mounted, place={"shop_db"})
         self.judge.read([Report(self.time, "found", self.server, self.file, frozenset(rows))])
 
     def say(self, command, output, services=(), moment=Moment(15, 25)):
@@ -68,9 +68,17 @@ class JudgeTests(unittest.TestCase):
                 self.start([])
                 self.assert_faults(faults)
 
+    def test_warning_excuses_no_loss_of_a_database(self):
+        for is_database, faults in (False, 0), (True, 1):
+            with self.subTest(is_database=is_database):
+                self.setUp()
+                self.say("clusterctl stack deploy", "Warning: shop_db.1 no longer mounts shop_db")
+                self.start([], is_database=is_database)
+                self.assert_faults(faults)
+
     def test_rows_must_return_with_their_mount(self):
         self.say("clusterctl stack deploy", "Warning: shop_db.1 no longer mounts shop_db")
-        self.start([], is_mounted=False)
+        self.start([], is_mounted=False, is_database=False)
         self.assertEqual(self.judge.faults, [])
         self.start([10])
         self.assert_faults(1)
