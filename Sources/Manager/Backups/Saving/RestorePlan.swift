@@ -21,7 +21,10 @@ package struct RestorePlan {
         let targets = RestoreTargets(view: rules.view)
         let rows = request.name == nil ? targets.rows(for: backup) : [backup]
         try rules.checkRights(forFolders: [backup.volume])
-        operations = try (rows.contains(backup) ? [backup] : rows).map { try rules.recovery(of: $0, request) }
+        let isOnePlace = request.target != nil && rows.allSatisfy { $0.volume.name == backup.volume.name }
+        operations = try (rows.contains(backup) || isOnePlace ? [backup] : rows).map {
+            try rules.recovery(of: $0, request)
+        }
         if request.name == nil { warnings = targets.warnings(for: backup) }
         warnOfNewPlaces(in: rules.view.snapshot)
         warnOfEarlierBackups(in: rules.view.snapshot)
@@ -121,13 +124,15 @@ package struct RestorePlan {
 
     /// Volumes with the same two nodes share an operation, so that their tasks stop once and never run with a part of the data.
     private mutating func add(_ row: VolumeBackup, _ wanted: OperationRequest, _ rules: OperationRules) throws {
+        let snapshot = rules.view.snapshot
         let isCovered = { (operation: VolumeOperation) in
+            // One backup may fill places of the same name on several nodes.
             operation.backupIDs[row.volume.name] == row.id
+                && snapshot.volume(row.volume.name, on: operation.sourceID).map(row.isOf) != false
                 || operation.backupIDs[row.volume.name] == nil
                     && operation.volumes.contains { $0.name == row.volume.name }
         }
         guard !operations.contains(where: isCovered) else { return }
-        let snapshot = rules.view.snapshot
         var request = wanted
         if !snapshot.volumes(named: row.volume.name).contains(where: { row.isOf($0) && $0.isReleased != true }) {
             // The volume was removed, and the other volumes of its tasks may have moved since.

@@ -20,7 +20,8 @@ struct RestoreTargets {
             let use = row.uses?.first { $0.service == service.name }
             let paths = row.volume.owner == slot ? [row.volume.target].compactMap(\.self) : use?.paths ?? []
             for path in paths {
-                guard let record = place(of: task, at: path), record.volume.name != row.volume.name,
+                guard let record = place(of: task, at: path),
+                    record.volume.name != row.volume.name || isApart(slot, fromOthersOf: row),
                     use?.partialPaths?.contains(path) != true, canHold(row, record),
                     !isSaved(record, at: path, with: row)
                 else {
@@ -45,6 +46,13 @@ struct RestoreTargets {
     private func includes(_ service: Service) -> Bool {
         (scope.stack == nil || scope.stack == service.spec.stack)
             && (scope.service == nil || scope.service?.lowercased() == service.name?.lowercased())
+    }
+
+    /// Whether another slot that shared the saved place now has its own, with the same name on another node.
+    private func isApart(_ slot: String, fromOthersOf row: VolumeBackup) -> Bool {
+        view.snapshot.volumes(named: row.volume.name).contains {
+            $0.isReleased != true && !$0.slots.contains(slot) && $0.slots.contains(where: row.slots.contains)
+        }
     }
 
     /// The volume or directory that the slot mounts as a whole at a path. If its service names one that does not exist yet, this is the

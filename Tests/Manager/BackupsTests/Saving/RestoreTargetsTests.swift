@@ -58,6 +58,29 @@ import Testing
         #expect(summaries.map(\.volumes) == [["new", "old"]] && summaries.last?.warnings == nil)
     }
 
+    @Test func backupOfASharedVolumeFollowsEachServiceToItsNode() async throws {
+        var cluster = try BackedUpCluster()
+        for (name, stack) in [("shop_web", "shop"), ("gallery_viewer", "gallery")] {
+            try cluster.world.deploy(
+                name, volumes: ["old"], labels: [StackLabel.name: stack], on: "node.hostname==node1")
+        }
+        try await cluster.run()
+        try cluster.world.change(Service.self, "shop_web") { $0.spec.taskTemplate.placement = nil }
+        try cluster.world.bind("shop_web.1", to: "node3", allowsEmpty: true)
+        try cluster.world.report([NodeVolume(name: "old")], from: "node3")
+        try #require(cluster.world.nodes("shop_web") == ["node3"])
+
+        let (backup, rules) = (try oldBackup(cluster), rules(cluster))
+        let targets = { (plan: RestorePlan) in plan.operations.map(\.targetID).sorted() }
+        #expect(targets(try RestorePlan(shop, from: nil, OperationRequest(), rules)) == ["node3"])
+        #expect(targets(try RestorePlan(backup, OperationRequest(), rules)) == ["node1", "node3"])
+        #expect(
+            targets(try RestorePlan(RestoreTargets(view: rules.view).rows(for: backup), rules)) == ["node1", "node3"])
+        var request = OperationRequest()
+        request.target = "node3"
+        #expect(targets(try RestorePlan(backup, request, rules)) == ["node3"])
+    }
+
     @Test func mountOfASubdirectoryIsNotFilledAndThePlanSaysSo() async throws {
         var part = Mount(type: .volume, source: "new", target: "/v0")
         part.volumeOptions = Mount.VolumeOptions()
