@@ -162,9 +162,10 @@ def neighbors(user):
 
     archive = "archive:/var/lib/postgresql/archive"
     pair = {"primary": database("primary", archive, dumps), "standby": database("standby", archive)}
-    project.write({"services": pair}, "store.yaml")
+    # The stack `store` may have had other databases, about whose data the node would ask.
+    project.write({"services": pair}, "billing.yaml")
     project.write({"services": {"pages": database("pages", dumps)}}, "wiki.yaml")
-    for stack in "store", "wiki":
+    for stack in "billing", "wiki":
         user.do(f"clusterctl stack deploy {stack} --compose-file {stack}.yaml {{wait}}", is_harmless=True)
 
 

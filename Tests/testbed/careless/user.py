@@ -14,7 +14,7 @@ REVIVE_ATTEMPTS = 5
 START_SECONDS = 30
 OPERATION_SECONDS = 60
 # The stacks and services that commands and scenarios create beside shop.
-OTHER_STACKS = {"store", "shop-prod", "wiki"}
+OTHER_STACKS = {"billing", "store", "shop-prod", "wiki"}
 OTHER_SERVICES = {"second", "third"}
 # The ledgers that commands and edits are about. A repeated one is chosen more often.
 CHOSEN_LEDGERS = ["db", "db", "web", "broker", "orders", "orders", "orders", "notes", "notes"]
