@@ -59,7 +59,7 @@ extension Worker {
 
     /// Whether the task takes the place of another: in its slot, in that of its main task, or as the same service under a new name.
     private func precedes(_ other: ClusterTask, _ task: ClusterTask, isCopied: Bool) -> Bool {
-        if isCopied, task.data?.stackServices?.contains(other.serviceName) == false { return true }
+        if isCopied, task.maySucceed(renamed: other) { return true }
         let main = task.mainTask.flatMap { machines[$0.id]?.task }
         return [task, main].contains {
             $0?.serviceID == other.serviceID && $0?.slot == other.slot && $0?.id != other.id

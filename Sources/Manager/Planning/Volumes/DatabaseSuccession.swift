@@ -98,7 +98,7 @@ package enum DatabaseSuccession {
         guard service.spec.stack != nil else { return }
         for task in draft.tasks(of: service.id, where: { $0.awaitedTask != nil }) where task.isPrepared {
             guard let old = draft.snapshot.get(ClusterTask.self, task.awaitedTask ?? ""), old.nodeID == task.nodeID,
-                old.desiredState <= .running, task.data?.stackServices?.contains(old.serviceName) == false,
+                old.desiredState <= .running, task.maySucceed(renamed: old),
                 task.data?.choices?.contains(where: \.copies) == true,
                 var renamed = draft.snapshot.get(Service.self, old.serviceID), renamed.spec.stack == service.spec.stack,
                 !renamed.spec.isStopped, !isDelayed(task, &draft)

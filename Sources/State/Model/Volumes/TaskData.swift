@@ -41,6 +41,12 @@ extension ClusterTask {
         change(&changed)
         data = changed == TaskData() ? nil : changed
     }
+
+    /// Whether it may be the other task's database under a new name, because that service has left their stack.
+    public func maySucceed(renamed other: ClusterTask) -> Bool {
+        labels?[StackLabel.name] == other.labels?[StackLabel.name]
+            && data?.stackServices?.contains(other.serviceName) == false
+    }
 }
 
 /// The body of `POST /cluster/volumes/replace`.

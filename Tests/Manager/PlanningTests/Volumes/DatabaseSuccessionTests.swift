@@ -40,6 +40,17 @@ struct DatabaseSuccessionTests {
         #expect(task.data?.choices == [.init(of: "db", by: "database", copies: true)])
     }
 
+    @Test func databaseOfAnotherStackIsNoPredecessor() throws {
+        var test = try FolderWorld()
+        for name in ["db", "database"] { try add(name, to: &test) }
+        var old = try #require(test.world.running("db").first)
+        var new = try #require(test.world.running("database").first)
+        new.changeData { $0.stackServices = ["database"] }
+        #expect(new.maySucceed(renamed: old))
+        old.labels = [StackLabel.name: "other"]
+        #expect(!new.maySucceed(renamed: old))
+    }
+
     @Test func choiceEndsTheRestartDelayOfARejectedTask() throws {
         var test = try FolderWorld()
         try add("db", on: "node2", to: &test)
