@@ -61,24 +61,34 @@ struct RestoreTargets {
             let use = row.uses?.first { $0.service == task.serviceName }
             let paths = row.volume.owner == task.slotName ? [row.volume.target].compactMap(\.self) : use?.paths ?? []
             for path in paths {
-                let mount = task.spec.containerSpec?.mounts?.first { $0.target == path }
-                let subpaths = VolumeOperation.Subpaths(
-                    saved: use?.subpaths?[path] ?? "", current: mount?.subpath ?? "")
-                let isWhole = subpaths.saved.isEmpty && subpaths.current.isEmpty
-                let isKnown = use?.subpaths != nil || row.volume.owner != nil
-                guard let record = place(of: task, at: path, among: records), record.volume.name != row.volume.name,
-                    canHold(row, record), !isSaved(record, at: path, with: row),
-                    isWhole || isKnown && mount?.readOnly != true && restoresSubpaths(record)
-                else {
+                guard let target = target(of: row, for: task, at: path, among: records) else {
                     isInUse = true
                     continue
                 }
-                let target = Target(record: record, subpaths: isWhole ? nil : subpaths)
                 if !others.contains(target) { others.append(target) }
             }
         }
         let single = others.filter { target in others.count { $0.record == target.record } == 1 }
         return (single, isInUse || single.count < others.count)
+    }
+
+    /// Nil if the task still has the backup's own place at that path, or one that the backup cannot fill.
+    private func target(of row: VolumeBackup, for task: ClusterTask, at path: String, among records: [ClusterVolume])
+        -> Target?
+    {
+        guard let record = place(of: task, at: path, among: records), canHold(row, record),
+            !isSaved(record, at: path, with: row)
+        else { return nil }
+        let whole = Target(record: record, subpaths: nil)
+        guard record.volume.name != row.volume.name else {
+            return task.slot != nil && isApart(task.slotName, fromOthersOf: row) ? whole : nil
+        }
+        let saved = row.volume.owner == nil ? row.uses?.first { $0.service == task.serviceName }?.subpaths : [:]
+        let mount = task.spec.containerSpec?.mounts?.first { $0.target == path }
+        let subpaths = VolumeOperation.Subpaths(saved: saved?[path] ?? "", current: mount?.subpath ?? "")
+        if subpaths.saved.isEmpty, subpaths.current.isEmpty { return whole }
+        guard saved != nil, mount?.readOnly != true, restoresSubpaths(record) else { return nil }
+        return Target(record: record, subpaths: subpaths)
     }
 
     /// A task like those that have used the volume, with the records of its node that it may mount now.
@@ -114,6 +124,13 @@ struct RestoreTargets {
     private func includes(_ service: Service) -> Bool {
         (scope.stack == nil || scope.stack == service.spec.stack)
             && (scope.service == nil || scope.service?.lowercased() == service.name?.lowercased())
+    }
+
+    /// Whether another slot that shared the saved place now has its own, with the same name on another node.
+    private func isApart(_ slot: String, fromOthersOf row: VolumeBackup) -> Bool {
+        view.snapshot.volumes(named: row.volume.name).contains {
+            $0.isReleased != true && !$0.slots.contains(slot) && $0.slots.contains(where: row.slots.contains)
+        }
     }
 
     /// The volume or directory that the task mounts at a path. If its service names one that does not exist yet, this is the

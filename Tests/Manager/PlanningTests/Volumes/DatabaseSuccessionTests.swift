@@ -40,6 +40,17 @@ struct DatabaseSuccessionTests {
         #expect(task.data?.choices == [.init(of: "db", by: "database", copies: true)])
     }
 
+    @Test func databaseOfAnotherStackIsNoPredecessor() throws {
+        var test = try FolderWorld()
+        for name in ["db", "database"] { try add(name, to: &test) }
+        var old = try #require(test.world.running("db").first)
+        var new = try #require(test.world.running("database").first)
+        new.changeData { $0.stackServices = ["database"] }
+        #expect(new.maySucceed(renamed: old))
+        old.labels = [StackLabel.name: "other"]
+        #expect(!new.maySucceed(renamed: old))
+    }
+
     /// `shop_db` has left the stack, and has its data on `node2`. The volumes have no labels, like external ones.
     private func worldWithoutDatabase() throws -> FolderWorld {
         var test = try FolderWorld()
