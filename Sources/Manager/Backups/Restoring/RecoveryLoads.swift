@@ -35,11 +35,16 @@ package struct RecoveryLoads {
             switch selection.coverage(of: record) {
             case .noData:
                 guard UnsavedData(selection: selection).writer(of: record) != nil else { continue }
-                place.note = "it is a directory of the system or on shared storage, which backups leave out"
+                let isShared = record.volume.folderKind == .shared
+                place.note = isShared ? "it is on shared storage" : "backups leave out directories of the system"
+                if isShared { place.state = .excluded }
             case .excluded:
                 place.state = .excluded
                 place.note = nil
-            case .leftOut(let reason): place.note = "the backup has left it out: \(reason)"
+            case .leftOut(let reason):
+                place.note = "the backup has left it out: \(reason)"
+                // A share, a device or a plugin keeps its data outside of the cluster, and is mounted again.
+                if record.volume.mounting != nil { place.state = .excluded }
             case .saved: break
             }
             if !places.contains(where: place.isSame) { places.append(place) }

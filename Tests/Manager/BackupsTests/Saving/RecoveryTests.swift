@@ -101,20 +101,16 @@ import Testing
         #expect(cluster.listing.places?.last == RecoveredPlace(backup.volume, of: "node3", .restored, note: "on other"))
     }
 
-    @Test(
-        arguments: [(nil, RecoveredPlace.State.missing), ([BackupLabel.include: "false"], .excluded)]
-            as [([String: String]?, RecoveredPlace.State)])
-    func dataThatBackupsLeaveOutIsMissingUnlessAUserHasExcludedIt(
-        labels: [String: String]?, state: RecoveredPlace.State
-    ) async throws {
+    @Test func aVolumeOnADeviceIsListedAsExcludedWithTheReason() async throws {
         var cluster = try BackedUpCluster()
         let options = ["device": "/dev/sdb", "type": "ext4"]
-        try cluster.world.deploy("app", volumes: ["disk"], labels: labels, on: "node.hostname==node3")
+        try cluster.world.deploy("app", volumes: ["disk"], on: "node.hostname==node3")
         var disk = NodeVolume(name: "disk")
         disk.mounting = NodeVolume.mounting(driver: "local", options: options)
         try cluster.world.report([disk], from: "node3")
         try await cluster.recover(on: "other")
-        #expect(cluster.listing.places?.first { $0.name == "disk" }?.state == state)
+        let place = try #require(cluster.listing.places?.first { $0.name == "disk" })
+        #expect(place.state == .excluded && place.note?.hasPrefix("the backup has left it out") == true)
     }
 
     @Test func volumeThatNoNodeCanTakeNamesTheHostItWaitsFor() async throws {
