@@ -21,6 +21,7 @@ private struct VanishingContainers: TaskEngine {
         try await engine.create(specification)
     }
     func otherServers(of id: String) async throws -> [OtherServer] { try await engine.otherServers(of: id) }
+    func firstStart(of id: String) async throws -> FirstStart? { try await engine.firstStart(of: id) }
     func start(_ id: String, contents: [String: [UInt8]]) async throws -> Int32 {
         try await engine.start(id, contents: contents)
     }

@@ -46,6 +46,19 @@ struct TaskStateMachineTests {
         #expect(states == [.preparing, .starting, .running, .complete])
     }
 
+    @Test func failedFirstStartIsReportedWithTheExit() {
+        var machine = machine()
+        for event in [.assign(machine.task), .prepared, .started(pid: 7, isChecked: true)] as [TaskStateMachine.Event] {
+            _ = machine.handle(event)
+        }
+        let failed = FirstStart(.failed, taskID: "t1", source: "data")
+        #expect(machine.handle(.firstStart(FirstStart(.running, taskID: "t1", source: "data"))) == [.report])
+        #expect(machine.handle(.firstStart(failed)) == [])
+        #expect(machine.handle(.exited(exit(3))).contains(.report))
+        #expect(machine.handle(.firstStart(nil)) == [])
+        #expect(machine.status.state == .failed && machine.status.containerStatus?.firstStart == failed)
+    }
+
     @Test func endlessKillsOfWorkersAreReportedAtOnceAndThenRarely() {
         var machine = machine()
         for event in [.assign(machine.task), .prepared, .started(pid: 7)] as [TaskStateMachine.Event] {

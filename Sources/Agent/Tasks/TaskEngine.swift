@@ -11,6 +11,8 @@ public protocol TaskEngine: Sendable {
     func create(_ specification: ContainerSpecification) async throws -> ContainerRecord
     /// The containers, running or not, that have a database server on the same files as this one.
     func otherServers(of id: String) async throws -> [OtherServer]
+    /// The first start that it is running, or the failed one whose files it mounts.
+    func firstStart(of id: String) async throws -> FirstStart?
     /// - Parameter contents: of its secrets and configs, by their IDs.
     /// - Returns: its first process.
     func start(_ id: String, contents: [String: [UInt8]]) async throws -> Int32

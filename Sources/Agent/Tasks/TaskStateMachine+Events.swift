@@ -20,6 +20,8 @@ extension TaskStateMachine {
         case formerPorts([UInt16])
         /// The task with this ID runs a database server on its files, and has to exit before it starts.
         case awaitsTask(String)
+        /// The first start that it is running, or that has failed on its volumes; nil if there is neither.
+        case firstStart(FirstStart?)
         /// The highest status of its answers to the checks of its routes.
         case answered(Int)
         /// It has passed these checks for the first time, or for the second.

@@ -148,6 +148,7 @@ struct TaskStateMachine: Sendable, Equatable {
             actions.append(.report)
         case .formerPorts(let ports): note(formerPorts: ports)
         case .awaitsTask(let id): actions += note(awaitedTask: id)
+        case .firstStart(let start): actions += note(start)
         case .answered(let code):
             guard code != status.containerStatus?.answer else { break }
             status.containerStatus?.answer = code
@@ -224,6 +225,14 @@ struct TaskStateMachine: Sendable, Equatable {
         status.containerStatus = status.containerStatus ?? TaskStatus.ContainerStatus(containerID: containerID)
         status.containerStatus?.awaitedTask = id
         return [.report]
+    }
+
+    /// The start, the rejection or the exit that follows reports it, unless the container goes on running.
+    private mutating func note(_ start: FirstStart?) -> [Action] {
+        guard !status.state.isTerminal else { return [] }
+        status.containerStatus = status.containerStatus ?? TaskStatus.ContainerStatus(containerID: containerID)
+        status.containerStatus?.firstStart = start
+        return isRunning && start?.state != .failed ? [.report] : []
     }
 
     private var awaitsPorts: Bool { task.awaitsPorts || !status.formerPorts.isEmpty }

@@ -107,5 +107,6 @@ extension DatabaseRules {
         acceptsAnyData = task.data?.acceptsAnyData == true
         choices = task.data?.choices ?? []
         stackServices = task.data?.stackServices
+        guardsFirstStart = task.data?.guardsFirstStart
     }
 }

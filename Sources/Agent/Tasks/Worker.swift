@@ -255,6 +255,7 @@ public actor Worker {
             case .stop:
                 begin(taskID) { worker in
                     await worker.membersStop(with: taskID)
+                    await worker.noteFirstStart(of: taskID)
                     await worker.prepareStop(of: task)
                     return try await worker.containers.stop(task)
                 }
@@ -302,6 +303,7 @@ public actor Worker {
         await noteFormerPorts(of: task)
         let event = try await containers.make(task, as: spec, sharing: sharingContainers)
         try await checkOtherServers(of: task)
+        try await checkFirstStart(of: task)
         return event
     }
 
@@ -329,7 +331,9 @@ public actor Worker {
     private func start(_ task: ClusterTask) async throws -> TaskStateMachine.Event {
         try await awaitPredecessors(of: task)
         try await awaitOtherServers(of: task)
+        try await checkFirstStart(of: task)
         let event = try await containers.start(task, files: files.files(of: task))
+        await noteFirstStart(of: task.id)
         if task.spec.attachment == nil { watch(task.id) }
         return event
     }
@@ -359,12 +363,19 @@ public actor Worker {
             var known: ContainerHealth.Status?
             while let health = await engine.health(of: Self.containerID(taskID), besides: known) {
                 known = health
+                if health == .healthy { await noteFirstStart(of: taskID) }
                 let record = health == .healthy ? nil : try? await engine.record(Self.containerID(taskID))
                 handle(.health(health, failedCheck: record?.health?.lastFailure), of: taskID)
             }
         }
         // Ends with the container; holds nothing but the worker.
-        Task { handle(.exited(await containers.end(of: taskID)), of: taskID) }
+        Task {
+            let exit = await containers.end(of: taskID)
+            await noteFirstStart(of: taskID)
+            handle(.exited(exit), of: taskID)
+        }
+        // Ends with the first start, or with the container.
+        if machines[taskID]?.task.followsCompose == true { Task { await watchFirstStart(of: taskID) } }
     }
 
     private func persist(_ taskID: String) {

@@ -37,6 +37,14 @@ import Testing
         #expect(health.status == .unhealthy)
     }
 
+    @Test func firstStartOutlastsTheStartLimit() {
+        var health = ContainerHealth()
+        for second: Int64 in 400..<410 {
+            health.take(check(1, at: second), of: HealthCheck(), startedAt: start, startLimit: 1, isInFirstStart: true)
+        }
+        #expect(health.status == .starting && health.failures == 10)
+    }
+
     /// docs/scenarios.md, Health and restart: `start-period 30s`, `retries 3`.
     @Test func failuresCountAfterTheStartPeriodOrTheFirstSuccess() {
         let settings = HealthCheck(startPeriod: 30_000_000_000, retries: 3)

@@ -41,6 +41,7 @@ extension ContainerEngine {
                 try await handOverSeededVolumes(of: try self.record(id))
             }
             try await noteEmptyVolumes(of: try self.record(id))
+            await beginFirstStart(of: id)
             let pid = try await spawn(id, contents)
             if admittedServers.contains(id) { await rememberServer(id) }
             return pid

@@ -79,6 +79,8 @@ public struct ContainerSpecification: Codable, Sendable {
     public var checksHealthEarly: Bool?
     /// The targets of the mounts that were empty at its last start; nil if there were none, or without early checks.
     var emptyMounts: [String]?
+    /// The targets of the mounts that it may be initializing; nil once its first start has finished, or if it has none.
+    package internal(set) var firstStartMounts: [String]?
     /// The nanoseconds after its start in which it does not become unhealthy, unless it has been healthy.
     public var startLimit: Int64?
 

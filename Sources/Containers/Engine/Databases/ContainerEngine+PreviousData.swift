@@ -105,7 +105,7 @@ extension ContainerEngine {
     }
 
     /// Whether the managers have a record of the source, in which they can store a choice.
-    private func isReported(_ directory: DatabaseDirectory) -> Bool {
+    func isReported(_ directory: DatabaseDirectory) -> Bool {
         guard !directory.isBind else { return folder(around: directory)?.kind.isData == true }
         return volumes.volume(directory.source).map { !$0.isAnonymous || $0.owner != nil } ?? false
     }
@@ -228,7 +228,7 @@ extension ContainerEngine {
 }
 
 /// A directory that child processes can name without following the links that a container may have put on its path.
-private final class OpenDirectory: Sendable {
+final class OpenDirectory: Sendable {
     let descriptor: Descriptor
 
     init(_ descriptor: consuming Descriptor) { self.descriptor = descriptor }

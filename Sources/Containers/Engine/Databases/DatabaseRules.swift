@@ -16,6 +16,8 @@ package struct DatabaseRules: Codable, Sendable {
     package var choices: [VolumeReplacement] = []
     /// See `TaskData.stackServices`.
     package var stackServices: [String]?
+    /// See `TaskData.guardsFirstStart`.
+    package var guardsFirstStart: Bool?
 
     /// Set by the engine: the directories that it copies before the first start.
     var copies: [Copy] = []

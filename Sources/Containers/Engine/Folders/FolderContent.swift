@@ -36,6 +36,7 @@ package struct FolderContent: Sendable {
         guard try Self.isEmpty(directory) else {
             throw EngineError(.invalid, "\(target) has files with the same names as \(directory)")
         }
+        try await runOnThread(named: "volume") { try FirstStartMark.remove(from: directory) }
         try await run("sync", "--", directory, target)
     }
 

@@ -1,5 +1,6 @@
 import DockerAPI
 import Images
+import Model
 import Platform
 
 /// The health of containers. They are checked from their start, but not while they are paused or being stopped.
@@ -13,6 +14,7 @@ extension ContainerEngine {
                 (try? await runOnThread(named: "empty-volumes") { EmptyVolumes.areInUse(by: record.specification) })
                     ?? true
             },
+            isInFirstStart: { (try? await self.firstStart(of: id))?.state == .running },
             report: { await self.setHealth($0, of: id) })
         healthChecks.begin(record, subject)
     }

@@ -68,8 +68,13 @@ public struct ContainerHealth: Codable, Sendable, Equatable {
 
     /// Records the result of a check.
     ///
-    /// - Parameter startLimit: see `ContainerSpecification.startLimit`.
-    mutating func take(_ check: Check, of settings: HealthCheck, startedAt: Timestamp, startLimit: Int64? = nil) {
+    /// - Parameters:
+    ///   - startLimit: see `ContainerSpecification.startLimit`.
+    ///   - isInFirstStart: true keeps the container from becoming unhealthy.
+    mutating func take(
+        _ check: Check, of settings: HealthCheck, startedAt: Timestamp, startLimit: Int64? = nil,
+        isInFirstStart: Bool = false
+    ) {
         checks = checks.suffix(Limits.checks - 1) + [check]
         if check.code == 0 {
             status = .healthy
@@ -80,7 +85,7 @@ public struct ContainerHealth: Codable, Sendable, Equatable {
         if status == .starting, check.start - startedAt < startPeriod { return }
         failures += 1
         if status == .starting, let limit = Self.duration(startLimit), check.start - startedAt < limit { return }
-        if failures >= Self.retries(settings) { status = .unhealthy }
+        if failures >= Self.retries(settings), !isInFirstStart { status = .unhealthy }
     }
 
     /// How long to wait for the next check.

@@ -33,6 +33,12 @@ enum EmptyVolumes {
         return hasNoFiles(directory.rawValue)
     }
 
+    /// Whether the directory at a path has yet to be initialized.
+    static func hasNoFiles(at path: String) throws -> Bool {
+        let directory = try Files.open(path, O_RDONLY | O_DIRECTORY)
+        return hasNoFiles(directory.rawValue)
+    }
+
     /// Whether an open directory has yet to be initialized.
     static func hasNoFiles(_ directory: Int32) -> Bool {
         var budget = directoryLimit

@@ -10,6 +10,8 @@ struct HealthChecks {
         var run: @Sendable (_ command: [String], _ timeout: Duration) async throws -> ContainerEngine.CommandResult
         /// See `EmptyVolumes.areInUse`.
         var usesEmptyVolume: @Sendable () async -> Bool
+        /// Whether it is initializing a volume. Killing it would leave incomplete data.
+        var isInFirstStart: @Sendable () async -> Bool
         /// Gets the health after each check. It is called on the loop's task, which is cancelled if the checks have ended.
         var report: @Sendable (ContainerHealth) async -> Void
     }
@@ -52,9 +54,10 @@ struct HealthChecks {
                 if hasEmptyVolume, await subject.usesEmptyVolume() { early = nil }
                 if early == nil || code != 0 { continue }
             }
+            let isInFirstStart = code == 0 ? false : await subject.isInFirstStart()
             health.take(
                 .init(start: start, end: time.wall, code: code, output: output), of: settings, startedAt: startedAt,
-                startLimit: record.specification.startLimit)
+                startLimit: record.specification.startLimit, isInFirstStart: isInFirstStart)
             await subject.report(health)
         }
     }

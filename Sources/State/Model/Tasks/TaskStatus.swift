@@ -78,6 +78,8 @@ public struct TaskStatus: Codable, Sendable, Equatable {
         public var awaitsSecondAnswer: Bool?
         /// The ID of the task whose database server has to exit before this one starts on its files. An extra field.
         public var awaitedTask: String?
+        /// Set until its first start has finished, and if it was rejected for one that has failed. An extra field.
+        public var firstStart: FirstStart?
 
         public init(containerID: String?, pid: Int? = nil, exitCode: Int? = nil) {
             self.containerID = containerID
@@ -94,6 +96,7 @@ public struct TaskStatus: Codable, Sendable, Equatable {
             case answer = "Answer"
             case awaitsSecondAnswer = "AwaitsSecondAnswer"
             case awaitedTask = "AwaitedTask"
+            case firstStart = "FirstStart"
         }
     }
 

@@ -18,6 +18,8 @@ public struct TaskData: Codable, Sendable, Equatable {
     public var stackServices: [String]?
     /// The name in its slot's `SlotHostname`. Only nodes with `DispatchLevel.hostnames` get one.
     public var hostname: String?
+    /// True if no task may start on the files of a `FirstStart` that has failed. Needs `CommandLevel.firstStarts`.
+    public var guardsFirstStart: Bool?
 
     public init() {}
 
@@ -31,6 +33,7 @@ public struct TaskData: Codable, Sendable, Equatable {
         case acceptsAnyData = "AcceptsAnyData"
         case stackServices = "StackServices"
         case hostname = "Hostname"
+        case guardsFirstStart = "GuardsFirstStart"
     }
 }
 

@@ -105,6 +105,7 @@ final class MachineContainers: TaskEngine, @unchecked Sendable {
 
     /// The simulation runs no database servers.
     func otherServers(of id: String) async throws -> [OtherServer] { [] }
+    func firstStart(of id: String) async throws -> FirstStart? { nil }
 
     func create(_ specification: ContainerSpecification) async throws -> ContainerRecord {
         try await work(300)
