@@ -44,15 +44,17 @@ struct ReleaseFollower: Sendable {
             return session.console.line(
                 "Release \(release.number) of \(release.stack) \(release.isUnderWay ? "is starting" : "runs")")
         }
-        let cause = release.failure ?? "release \(release.number) has failed"
-        guard let number = release.successor else { throw Failure(cause) }
-        session.console.warn(Terminal.harmlessLines(cause))
-        session.console.warn("Release \(release.number) has failed. Release \(number) rolls \(release.stack) back")
-        let rollback = try await end(of: try await progress(of: release.stack, number, after: nil))
-        let result =
-            rollback.failure.map { "and so has its rollback: \($0)" }
-            ?? "and \(release.stack) returns to release \(rollback.origin)"
-        throw Failure("release \(release.number) has failed, \(result)")
+        // It comes last, so that the steps of a rollback do not push it off the screen.
+        var failure = Failure("Release \(release.number) failed" + (release.failure.map { ": \($0)" } ?? ""))
+        guard let number = release.successor else { throw failure }
+        session.console.print(.init("Release \(number) rolls \(release.stack) back"), isQuiet: isQuiet)
+        do {
+            let rollback = try await end(of: try await progress(of: release.stack, number, after: nil))
+            failure.hint = rollback.failure.map { "The rollback, release \(number), failed too: \($0)" }
+        } catch let error where !(error is CancellationError) {
+            failure.hint = "\(error)"
+        }
+        throw failure
     }
 
     /// Prints the steps of one release, and then the progress of its tasks.

@@ -149,7 +149,7 @@ import Testing
         #expect(result.status == 1)
         #expect(
             result.error.hasPrefix(
-                "clusterctl: shop_api does not start, because it depends on shop_db: it is not healthy"), "\(result)")
+                "clusterctl: db is not healthy"), "\(result)")
         #expect(daemon.state.withLock { $0.services.values.map(\.name) } == ["shop_db"])
     }
 
@@ -178,7 +178,7 @@ import Testing
         #expect(result.status == 1, "\(result)")
         #expect(
             result.error.hasPrefix(
-                "clusterctl: shop_api does not start, because it depends on shop_db: it was rolled back"), "\(result)")
+                "clusterctl: db was rolled back"), "\(result)")
         #expect(try daemon.service("shop_api").spec.taskTemplate.containerSpec?.image == "api:2")
     }
 

@@ -16,9 +16,8 @@ struct ReleaseLoop: Sendable {
         /// After an error of the managers themselves, such as a full disk.
         static let retryPause: Duration = .seconds(1)
         static let retries = 60
-        static let failureCharacters = 8_000
-        /// Failed services that a release names.
-        static let failures = 5
+        /// Services whose earlier failures a successful release shows.
+        static let recoveries = 5
         static let rollbackInterval: Duration = .milliseconds(100)
     }
 
@@ -58,18 +57,18 @@ struct ReleaseLoop: Sendable {
         while !Task.isCancelled, let present = api.snapshot.underWay(release) {
             attempt += 1
             do {
-                let failure: String?
+                let failures: [Failure]
                 do {
-                    failure = try await apply(present)
+                    failures = try await apply(present)
                 } catch let error as EngineError
                     where error.status >= 500 && error.status != 501 && attempt < Limits.retries
                 {
                     throw error
                 } catch let error where !(error is CancellationError) {
-                    failure = (error as? EngineError)?.plainMessage ?? "\(error)"
+                    failures = [error as? Failure ?? Failure((error as? EngineError)?.plainMessage ?? "\(error)")]
                 }
                 try Task.checkCancellation()
-                return try await api.update { try Self.end(release, failure: failure, in: &$0) }
+                return try await api.update { try Self.end(release, failures: failures, in: &$0) }
             } catch {
                 Logger("releases").debug("a rollout is repeated", ["release": release.id, "error": "\(error)"])
                 try? await clock.pause(for: Limits.retryPause)
@@ -79,8 +78,8 @@ struct ReleaseLoop: Sendable {
 
     /// Writes the objects of a release and waits for their tasks.
     ///
-    /// - Returns: why tasks do not run; nil if all do.
-    private func apply(_ release: StackRelease) async throws -> String? {
+    /// - Returns: a failure for each service whose tasks do not run.
+    private func apply(_ release: StackRelease) async throws -> [Failure] {
         let spec = try api.snapshot.spec(of: release)
         let engine = EngineClient(api, as: ReleaseAuthor(name: release.author, tokenID: release.tokenID)) { [api] in
             api.snapshot.underWay(release) != nil
@@ -105,23 +104,37 @@ struct ReleaseLoop: Sendable {
         (watch.stack, watch.endsAtFailure) = (release.stack, spec.stack.rollsBack)
         // A service that had rolled itself back is already as a rollback wants it.
         watch.isRollback = release.origin != release.number
-        watch.hasEarlierRelease = release.number > 1
+        watch.release = release.number
         watch.tolerates = { service, failure in
             guard spec.toleratesFailure(of: service) else { return false }
-            report(.init("the optional service \(failure.message.lines.first ?? "")", isWarning: true))
+            report(.init("an optional service has failed: \(failure.message.lines.first ?? "")", isWarning: true))
             return true
         }
         let failures = try await watch.run(awaited)
-        guard failures.isEmpty else {
-            // The hints are for a stack that stays as it is.
-            let texts = failures.prefix(Limits.failures).map { spec.stack.rollsBack ? $0.message : $0.description }
-            let rest = failures.count > texts.count ? ["\(failures.count - texts.count) more services have failed"] : []
-            return (texts + rest).joined(separator: "\n")
-        }
+        guard failures.isEmpty else { return failures }
+        await reportRecoveries(among: awaited, in: release, engine)
         try await rollout.prune()
         // The next release removes what is left.
         try? await rollout.removeOutdatedFiles { $0.createdAt < release.createdAt }
-        return nil
+        return []
+    }
+
+    /// Shows the log of a task that has failed before a later one ran. That one may have skipped a part of its initialization.
+    private func reportRecoveries(among ids: [String], in release: StackRelease, _ engine: EngineClient) async {
+        let snapshot = api.snapshot
+        let recovered = ids.compactMap { id -> (name: String, task: ClusterTask)? in
+            let tasks = snapshot.taskSet(ofService: id)
+            let failed = tasks.filter { $0.status.state == .failed && $0.createdAt >= release.createdAt }
+            guard let first = failed.min(by: { $0.createdAt < $1.createdAt }), tasks.contains(where: \.isServing),
+                let service = snapshot.get(Service.self, id)
+            else { return nil }
+            return (service.spec.nameInStack, first)
+        }
+        for (name, task) in recovered.prefix(Limits.recoveries) {
+            let text = FailureCause.sentence(about: task, as: name) + ". A later task runs"
+            logs.add(.init(text, isWarning: true), to: release.id)
+            for line in await LastWords.of(task.id, engine) { logs.add(.init("  | \(line)"), to: release.id) }
+        }
     }
 
     /// Returns at once unless the release is a rollback with data.
@@ -136,23 +149,27 @@ struct ReleaseLoop: Sendable {
     }
 
     /// Ends a release. If it has failed and asks for a rollback, that is the next release.
-    private static func end(_ ended: StackRelease, failure: String?, in transaction: inout Transaction) throws {
+    private static func end(_ ended: StackRelease, failures: [Failure], in transaction: inout Transaction) throws {
         guard var release = transaction.snapshot.underWay(ended) else { return }
-        guard let failure = failure.map({ String($0.prefix(Limits.failureCharacters)) }) else {
-            return try transaction.end(release, as: .done)
-        }
+        guard !failures.isEmpty else { return try transaction.end(release, as: .done) }
         let snapshot = transaction.snapshot
         let spec = try? snapshot.spec(of: release)
-        if let spec, spec.automatic != nil { return try transaction.fail(update: release, spec, failure: failure) }
-        let target = snapshot.releases(of: release.stack).rollbackTarget
-        let rollback =
-            spec?.stack.rollsBack == true ? try? target.map { try snapshot.rollback(to: $0, after: spec) } : nil
-        release.successor = rollback == nil ? nil : release.number + 1
-        try transaction.end(release, as: .failed, failure: failure)
-        if let rollback {
-            _ = try transaction.add(
-                rollback, by: ReleaseAuthor(name: release.author, tokenID: release.tokenID), origin: target?.number)
+        let wording = ReleaseFailure(release: release, changed: spec?.changed ?? [], snapshot: snapshot)
+        let planned = spec.flatMap { snapshot.automaticRollback(of: release, $0) }
+        var outcome = planned.map { ReleaseFailure.Rollback(origin: $0.origin) }
+        if let spec, spec.automatic != nil {
+            // Nothing is changed before the data is saved.
+            let failure = wording.text(of: failures, rollback: release.data?.savedAt == nil ? nil : outcome)
+            return try transaction.fail(update: release, spec, failure: failure)
         }
+        let spared = planned.map { snapshot.servicesInFirstStart(despite: $0.spec) } ?? []
+        outcome?.spared = spared
+        release.successor = planned == nil ? nil : release.number + 1
+        try transaction.end(release, as: .failed, failure: wording.text(of: failures, rollback: outcome))
+        guard var rollback = planned else { return }
+        rollback.spec.spared += spared
+        _ = try transaction.add(
+            rollback.spec, by: ReleaseAuthor(name: release.author, tokenID: release.tokenID), origin: rollback.origin)
     }
 }
 

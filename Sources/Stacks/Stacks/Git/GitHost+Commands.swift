@@ -7,6 +7,8 @@ extension GitHost {
     /// The exit status of a deployment that has failed because a node or the leader was away (`EX_TEMPFAIL`).
     package static let interruptedStatus: Int32 = 75
     private static let problemBytes = 600
+    /// The end of the output in which the error is looked for.
+    private static let outputBytes = 32 << 10
 
     /// Removes a preview with its volumes.
     func remove(preview: String) async throws {
@@ -25,12 +27,14 @@ extension GitHost {
     {
         var end: [UInt8] = []
         let status = try await runChild(Self.clusterctl(arguments), for: stack, as: caller, upstream: upstream) {
-            end = (end + $0).suffix(Self.problemBytes)
+            end = (end + $0).suffix(Self.outputBytes)
         }
         guard status != .exited(0) else { return nil }
         let text = String(decoding: end, as: UTF8.self)
-        let reason = String(text.cut(bytes: "clusterctl: ").after ?? text[...]).trimmed.split(byte: "\n").joined(
-            separator: ". ")
+        // An error begins with its cause, and a log may follow.
+        let error = text.cut(bytes: "clusterctl: ").after.map { $0.utf8.prefix(Self.problemBytes) }
+        let reason = String(decoding: error.map(Array.init) ?? end.suffix(Self.problemBytes), as: UTF8.self).trimmed
+            .split(byte: "\n").joined(separator: ". ")
         guard status != .exited(Self.interruptedStatus) else { throw Failure(reason) }
         return reason
     }

@@ -49,16 +49,15 @@ struct DependencyWait {
             if Self.isMet(condition, convergence) {
                 // What runs then is not what the dependent service needs.
                 guard isUpdated, reading.service.updateStatus?.state == "rollback_completed" else { return true }
-                problem = "it was rolled back, because new tasks failed"
+                problem = "was rolled back, because new tasks failed"
             }
-            if case .stuck(let why) = convergence.verdict { problem = why }
+            if case .stuck(let why) = convergence.verdict { problem = "failed to start: \(why)" }
             if problem == nil, elapsed >= timeout {
-                problem = "it is not \(Self.word(condition)) after \(DurationText.human(timeout).firstLowercased)"
+                problem = "is not \(Self.word(condition)) after \(DurationText.human(timeout).firstLowercased)"
             }
             if let problem {
-                let log = await LastWords.of(convergence, engine)
                 throw Failure(
-                    "\(dependent) does not start, because it depends on \(name): \(problem)\(log)",
+                    await FailureCause.message(reading, convergence, symptom: problem, engine),
                     hint: "Run 'clusterctl service logs \(name)' for details. Correct it and deploy again.")
             }
             if isFirstReading {

@@ -16,6 +16,9 @@ extension ClusterTask {
     /// Why it does not run, in the words of the manager or the agent; empty if it does.
     package var trouble: String {
         if let error = status.error, !error.isEmpty { return error }
+        if let start = runningFirstStart {
+            return "it is initializing \(start.place)" + (healthTrouble.map { " (\($0))" } ?? "")
+        }
         if let healthTrouble { return healthTrouble }
         if status.state == .failed, let code = status.containerStatus?.exitCode { return "exit status \(code)" }
         // Preparing says more than its name only while it fetches the image.

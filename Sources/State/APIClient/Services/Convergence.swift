@@ -35,6 +35,8 @@ package struct Convergence: Equatable {
         package var exits = 0
         /// The last that failed since; it may have a log.
         var failedTaskID: String?
+        /// The first start whose incomplete data keeps the tasks of this place from starting.
+        var failedFirstStart: FirstStart?
     }
 
     /// The name of the service.
@@ -94,10 +96,11 @@ package struct Convergence: Equatable {
                 isRejection: cause.status.state == .rejected,
                 isDone: isComplete
                     || (isWanted && !isJob && newest.status.state == .running
-                        && newest.status.containerStatus?.awaitsSecondAnswer != true),
+                        && newest.status.containerStatus?.awaitsSecondAnswer != true
+                        && newest.runningFirstStart == nil),
                 failures: lately.count,
                 allFailures: failed.count, exits: exits,
-                failedTaskID: lately.last?.id)
+                failedTaskID: lately.last?.id, failedFirstStart: Self.blockingFirstStart(byAge, former: former))
         }
         lines.sort { ($0.name.count, $0.name) < ($1.name.count, $1.name) }
         if let replicas = service.spec.mode?.replicated?.replicas ?? (service.spec.mode == nil ? 1 : nil) {
@@ -125,6 +128,18 @@ package struct Convergence: Equatable {
         verdict = judge(service, condition)
     }
 
+    /// The failed first start of a slot's last attempt. One from before the wait counts only during a long restart delay, which a user's
+    /// choice would have ended.
+    private static func blockingFirstStart(_ byAge: [ClusterTask], former: Set<String>) -> FirstStart? {
+        guard let last = byAge.last(where: { $0.status.state >= .starting }), let newest = byAge.last else {
+            return nil
+        }
+        let isDelayed =
+            newest.desiredState == .ready && newest.quickEnds != nil && newest.notBefore ?? .zero > newest.updatedAt
+        return failures.contains(last.status.state) && (!former.contains(last.id) || isDelayed)
+            ? last.failedFirstStart : nil
+    }
+
     /// Whether the task failed when the service had the same settings once before, and the present update has not tried them there.
     private static func isOfEarlierUpdate(_ task: ClusterTask, _ service: Service) -> Bool {
         guard let update = service.updateStatus, update.completedAt == nil, let start = update.startedAt else {
@@ -134,6 +149,9 @@ package struct Convergence: Equatable {
     }
 
     private func judge(_ service: Service, _ condition: RestartPolicy.Condition) -> Verdict {
+        if let line = lines.first(where: { !$0.isDone && $0.failedFirstStart != nil }) {
+            return .stuck("the first start of \(line.name) has failed: \(line.reason)")
+        }
         if let update = service.updateStatus {
             switch update.state {
             case "paused" where update.awaitsPromotion == true, "rollback_paused" where update.awaitsPromotion == true:

@@ -6,20 +6,15 @@ import Platform
 package enum ConvergenceFailure {
     /// The failure in words, with the last lines that a task of the first place that failed wrote.
     package static func make(
-        _ service: Service, _ convergence: Convergence, _ what: String, isRollback: Bool, releaseOf stack: String?,
+        _ service: Service, _ convergence: Convergence, _ what: String, isRollback: Bool,
         _ engine: EngineClient
     ) async -> Failure {
         var failure = make(
             service, convergence, what,
             serving: await formerReplicas(of: service, besides: convergence, engine)
                 .count { $0.status.state == .running },
-            isRollback: isRollback, releaseOf: stack)
-        // Managers of the first release explain nothing.
-        if convergence.isGlobal, convergence.lines.isEmpty,
-            let report = try? await engine.fetch(PlacementReport.self, ["cluster", "explain", service.id])
-        {
-            failure.message += objections(report)
-        }
+            isRollback: isRollback)
+        failure.message += await objections(to: service, convergence, engine)
         if !isRollback, service.updateStatus?.state == "rollback_completed", convergence.verdict == .converged {
             failure.message += await causeOfRollback(of: service, engine)
         }
@@ -29,12 +24,25 @@ package enum ConvergenceFailure {
 
     /// A line about the last failed task of the version that was taken back; empty if the managers have none.
     private static func causeOfRollback(of service: Service, _ engine: EngineClient) async -> String {
-        let filters = EngineClient.filters(["service": [service.id], "_up-to-date": ["false"]])
-        let tasks = (try? await engine.fetch([ClusterTask].self, ["tasks"], query: [filters])) ?? []
-        let failed = tasks.filter { Convergence.failures.contains($0.status.state) }
-        guard let task = failed.max(by: { $0.createdAt < $1.createdAt }) else { return "" }
+        guard let task = await lastRolledBackTask(of: service, engine) else { return "" }
         return "\nThe new task \(task.id.shortened) failed: \(task.trouble)"
             + (await LastWords.paragraph(of: task.id, engine))
+    }
+
+    /// The last failed task that has other settings than the service.
+    static func lastRolledBackTask(of service: Service, _ engine: EngineClient) async -> ClusterTask? {
+        let filters = EngineClient.filters(["service": [service.id], "_up-to-date": ["false"]])
+        let tasks = (try? await engine.fetch([ClusterTask].self, ["tasks"], query: [filters])) ?? []
+        return tasks.filter { Convergence.failures.contains($0.status.state) }.max { $0.createdAt < $1.createdAt }
+    }
+
+    /// Asks the managers why a global service has no task; empty for any other service.
+    static func objections(to service: Service, _ convergence: Convergence, _ engine: EngineClient) async -> String {
+        // Managers of the first release explain nothing.
+        guard convergence.isGlobal, convergence.lines.isEmpty,
+            let report = try? await engine.fetch(PlacementReport.self, ["cluster", "explain", service.id])
+        else { return "" }
+        return objections(report)
     }
 
     /// Why no node takes a global service; empty if one does.

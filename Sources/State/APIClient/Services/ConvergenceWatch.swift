@@ -50,8 +50,8 @@ package struct ConvergenceWatch: Sendable {
     package var stack: String?
     /// Whether the former settings are wanted.
     package var isRollback = false
-    /// Whether the services are those of a release that `stack rollback` can take back.
-    package var hasEarlierRelease: Bool = false
+    /// The number of the release that the services belong to. Failures are then worded by `FailureCause`.
+    package var release: Int?
     /// Whether only the number of replicas is wanted, whichever version an update under way leaves.
     package var isScaling = false
     /// Whether the first failure ends the wait for all services.
@@ -108,9 +108,7 @@ package struct ConvergenceWatch: Sendable {
                     await observe(reading, event)
                     if case .converged = event { settled.append(subject) }
                 case .failed(let what):
-                    let failure = await ConvergenceFailure.make(
-                        reading.service, convergence, what, isRollback: isRollback,
-                        releaseOf: hasEarlierRelease ? stack : nil, engine)
+                    let failure = await failure(of: reading, convergence, what)
                     if tolerates(reading.service, failure) { continue }
                     failures.append(failure)
                     if endsAtFailure { return failures }
@@ -124,6 +122,20 @@ package struct ConvergenceWatch: Sendable {
             if !waiting.isEmpty { try await clock.pause(for: Self.pause(after: readingTime, intervals.next())) }
         }
         return failures
+    }
+
+    private func failure(of reading: ServiceReading, _ convergence: Convergence, _ what: String) async -> Failure {
+        guard let release else {
+            // The failures of a stack may be many, so the first line of each has its reason.
+            let waiting = convergence.lines.first { !$0.isDone && !$0.reason.isEmpty }
+            let reason = stack != nil && convergence.verdict == .converging ? waiting.map { ": \($0.reason)" } : nil
+            return await ConvergenceFailure.make(
+                reading.service, convergence, what + (reason ?? ""), isRollback: isRollback, engine)
+        }
+        var failure = ConvergenceFailure.make(
+            reading.service, convergence, what, isRollback: isRollback, releaseOf: release > 1 ? stack : nil)
+        failure.message = await FailureCause.message(reading, convergence, symptom: what, engine)
+        return failure
     }
 
     /// The services that had converged, and in which a task has failed while others were waited for.
@@ -145,9 +157,6 @@ package struct ConvergenceWatch: Sendable {
         _ service: Service, _ convergence: Convergence, since: Duration, start: Duration, _ isFirstReading: Bool
     ) -> Verdict {
         let unchanged = clock.monotonic - since
-        // Lists, alerts and the timeline show only the first line of a release's failure.
-        let reason =
-            convergence.lines.first { !$0.isDone && !$0.reason.isEmpty && stack != nil }.map { ": \($0.reason)" } ?? ""
         switch convergence.verdict {
         case .converged where !isRollback && !isScaling && service.updateStatus?.state == "rollback_completed":
             let cause = service.updateStatus?.message?.cut(bytes: ": ").after.map { " (\($0))" } ?? ""
@@ -167,13 +176,13 @@ package struct ConvergenceWatch: Sendable {
         case .stuck(let why): return .failed("failed\(service.hasTimedOut ? "" : " to start"): \(why)")
         case .converging:
             if convergence.isWaitingForNodes, unchanged >= Self.placementPatience {
-                return .failed("cannot be scheduled" + reason)
+                return .failed("cannot be scheduled")
             }
         }
         // A job takes as long as its work does.
         guard isOver(since: start), !service.spec.isJob || timeout != nil else { return .waiting }
         let limit = DurationText.human(timeout ?? Self.defaultTimeout).firstLowercased
-        return .failed("is not \(service.spec.isJob ? "complete" : "running") after \(limit)" + reason)
+        return .failed("is not \(service.spec.isJob ? "complete" : "running") after \(limit)")
     }
 
     /// How long the managers are left alone after a reading. Thousands of tasks take them a while to tell of, and they have other work

@@ -244,10 +244,25 @@ struct ClusterSurveyTests {
         (release.state, release.failure, release.endedAt) = (.failed, "web exits\n  its log", cluster.world.now)
         try cluster.world.commit { try $0.put(release) }
         #expect(cluster.list() == ["warning release-failed shop"])
-        #expect(cluster.findings().first?.alert.reason == "release 1 of shop has failed in shop_web: web exits")
+        #expect(cluster.findings().first?.alert.reason == "release 1 of shop failed: web exits")
         try cluster.world.change(Service.self, "shop_web") { $0.updateStatus = nil }
         try cluster.world.commit { try $0.put(StackRelease(stack: "shop", number: 2, reason: "deploy", at: $0.now)) }
         #expect(cluster.list().isEmpty)
+    }
+
+    @Test func aFirstStartIsListedWhenItIsOverItsTime() throws {
+        var cluster = try WatchedWorld()
+        try cluster.world.add("db")
+        try cluster.run(seconds: 20)
+        let id = try #require(cluster.world.snapshot.tasks(ofService: "db").first?.id)
+        try cluster.world.change(ClusterTask.self, id) {
+            $0.status.containerStatus = .init(containerID: "c")
+            $0.status.containerStatus?.firstStart = FirstStart(.running, taskID: id, source: "data")
+        }
+        #expect(cluster.list().isEmpty)
+        try cluster.run(seconds: 300)
+        #expect(cluster.list() == ["warning service-degraded db"])
+        #expect(cluster.findings().first?.alert.reason.hasPrefix("the first start of db has not finished") == true)
     }
 
     @Test func aFailedJobIsListedUntilARunCompletes() throws {

@@ -93,7 +93,7 @@ import Testing
         try await cluster.deploy(
             file(2, ["a", "b", "broken"], more: asks ? "x-martlet: {failure_action: rollback}" : ""))
         #expect(cluster.states == ["1 done", "2 failed"] + (asks ? ["3 done"] : []))
-        #expect(cluster.releases[1].failure?.hasPrefix("shop_broken is not running after") == true)
+        #expect(cluster.releases[1].failure?.hasPrefix("broken is not running after") == true)
         #expect(cluster.versions == (asks ? ["a": "V=1", "b": "V=1"] : ["a": "V=2", "b": "V=2", "broken": "V=2"]))
     }
 

@@ -29,6 +29,8 @@ struct ServiceFindings {
             Self.cover(&tasks, by: &update)
         }
         if service.isPaused { Self.cover(&memory, by: &update) }
+        // It has the commands that help, so an update that it has paused does not cover it.
+        if let start = firstStart(health, &time) { tasks = start }
         return [tasks, memory, update, run ?? skippedRuns, ports, image, separateDatabases].compactMap(\.self)
     }
 
@@ -69,6 +71,25 @@ struct ServiceFindings {
             isLoop ? .serviceRestarting : .serviceDegraded, severity, key: Self.tasksKey,
             "\(name) \(isLoop ? "keeps restarting and " : "")runs \(count). \(detail)", advice: advice,
             after: trouble.state == .recovering ? nil : trouble.state == .stuck ? stuck : .zero)
+    }
+
+    /// A first start that has failed, or has run for longer than its release allows.
+    private func firstStart(_ health: ServiceHealth, _ time: inout SurveyTime) -> Finding? {
+        guard health.hasFirstStart else { return nil }
+        let severity: Alert.Severity = health.running == 0 ? .critical : .warning
+        for task in snapshot.unfinishedFirstStarts(of: service) {
+            if let failed = task.failedFirstStart {
+                let reason = "\(failed.problem(of: name)). \(failed.advice(restarting: task))"
+                return finding(.serviceDegraded, severity, key: Self.tasksKey, reason)
+            }
+            let limit = task.startLimit.map { Duration.nanoseconds($0) } ?? StackRelease.defaultTimeout
+            guard !time.isRecent(max(task.createdAt, task.notBefore ?? .zero), within: limit) else { continue }
+            return finding(
+                .serviceDegraded, severity, key: Self.tasksKey,
+                "the first start of \(name) has not finished after \(DurationText.human(limit).firstLowercased): \(task.trouble). "
+                    + "It is not stopped, because that would leave incomplete data", advice: readLogs)
+        }
+        return nil
     }
 
     private func memory(_ health: ServiceHealth, _ time: inout SurveyTime) -> Finding? {

@@ -32,6 +32,8 @@ struct ServiceHealth {
     private(set) var trouble: Trouble?
     /// The last task in which the kernel killed a process for lack of memory.
     private(set) var outOfMemory: ClusterTask?
+    /// Whether a task has reported a `FirstStart`.
+    private(set) var hasFirstStart = false
 
     init(of service: Service, in snapshot: Snapshot, _ limits: AlertLimits, _ time: inout SurveyTime) {
         let tasks = snapshot.taskSet(ofService: service.id)
@@ -41,6 +43,7 @@ struct ServiceHealth {
         tasks.each { task in
             guard task.desiredState != .remove, let key = Slot.key(of: task) else { return }
             all.insert(key)
+            if task.status.containerStatus?.firstStart != nil { hasFirstStart = true }
             if task.desiredState <= .running { filled.insert(key) }
             if task.isServing, task.nodeID.map(snapshot.isUp) == true { serving.insert(key) }
             if RestartPolicy.hasEnded(task) || task.quickEnds != nil { failed.insert(key) }

@@ -28,7 +28,7 @@ enum StackFindings {
             let repeated = (mixed ?? release).dataRollback.flatMap { $0.phase == .done ? nil : mixed ?? release }
             let alert = Alert(
                 .releaseFailed, about: object(release.stack), key: release.id,
-                reason: reason(of: release, covering: effects.map { findings[$0].alert.object.name }),
+                reason: "release \(release.number) of \(release.stack) failed: \(release.failure?.lines.first ?? "")",
                 advice: repeated.map { ("Repeat the rollback", $0.dataRollbackCommand) } ?? (
                     "Deploy a correction, or choose an earlier release", "clusterctl stack releases \(release.stack)"
                 )
@@ -45,13 +45,6 @@ enum StackFindings {
             let alert = Alert(.repositoryProblem, about: object(settings.id), reason: reason)
             if let finding = limits.applied(to: Finding(alert, of: settings, snapshot)) { findings.append(finding) }
         }
-    }
-
-    /// Names the services whose alerts it stands for, and has the first line of the failure.
-    private static func reason(of release: StackRelease, covering services: [String]) -> String {
-        let names = Set(services).sorted().joined(separator: ", ")
-        return "release \(release.number) of \(release.stack) has failed" + (names.isEmpty ? "" : " in \(names)")
-            + (release.successor == nil ? "" : " and was rolled back") + ": \(release.failure?.lines.first ?? "")"
     }
 
     private static func object(_ stack: String) -> Alert.Object { Alert.Object("stack", name: stack, stack: stack) }

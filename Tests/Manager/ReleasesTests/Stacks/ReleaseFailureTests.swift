@@ -1,0 +1,73 @@
+import Model
+import Platform
+import Store
+import Testing
+
+@testable import APIClient
+@testable import ManagerTestSupport
+@testable import Planning
+
+@Suite(.timeLimit(.minutes(15))) struct ReleaseFailureTests {
+    /// No planner runs, so only a service with replicas fails.
+    private func file(_ version: Int, _ more: String = "") -> String {
+        """
+        services:
+          api: {image: "web:1", environment: [V=\(version)], deploy: {replicas: 0}}
+          web: {image: "web:1", environment: [V=\(version)], deploy: {replicas: 0}\(version > 1 ? ", depends_on: {db: {condition: service_healthy}}" : "")}
+        \(more)
+        """
+    }
+
+    /// Gives a service a task with its current settings, on a node that is up.
+    private func addTask(of name: String, in cluster: ReleaseCluster, firstStart: FirstStart.State? = nil) async throws
+    {
+        let service = try #require(cluster.services[name])
+        var task = ClusterTask(
+            id: "task-of-" + name, createdAt: service.updatedAt, spec: service.spec.effectiveTaskSpec,
+            serviceID: service.id, serviceName: name, slot: 1, nodeID: "up", desiredState: .running,
+            specVersion: service.specVersion)
+        task.labels = service.spec.labels
+        task.status = TaskStatus(timestamp: task.createdAt, state: firstStart == .failed ? .failed : .running)
+        task.status.containerStatus = .init(containerID: "c")
+        task.status.containerStatus?.firstStart = firstStart.map {
+            FirstStart($0, taskID: "task-of-" + name, source: "data")
+        }
+        try await cluster.cluster.write { [task] in try $0.put(task) }
+    }
+
+    private func cluster() async throws -> ReleaseCluster {
+        let cluster = try await ReleaseCluster()
+        try await cluster.cluster.addNode("up")
+        try await cluster.deploy(file(1))
+        return cluster
+    }
+
+    @Test func firstLineSaysWhichReleaseEachServiceRuns() async throws {
+        let cluster = try await cluster()
+        try await addTask(of: "shop_web", in: cluster)
+        let broken = "  db: {image: 'web:1', depends_on: [api]}"
+        try await cluster.deploy(file(2, broken))
+        let second = try #require(cluster.releases.last?.failure?.lines.first)
+        #expect(second.hasPrefix("db is not healthy after") && second.hasSuffix(". web still runs release 1"))
+
+        try await addTask(of: "shop_api", in: cluster)
+        try await cluster.deploy(file(3, broken + "\n  new: {image: 'web:1', depends_on: [web]}"))
+        let third = try #require(cluster.releases.last?.failure?.lines.first)
+        #expect(third.hasSuffix(". api still runs release 2. web still runs release 1. new was not created"))
+    }
+
+    @Test(arguments: [FirstStart.State.running, .failed])
+    func automaticRollbackLeavesOnlyAFirstStartThatIsRunning(state: FirstStart.State) async throws {
+        let cluster = try await cluster()
+        let db = "  db: {image: 'web:1'}\n"
+        try await cluster.deploy(file(2, db))
+        try await addTask(of: "shop_db", in: cluster, firstStart: state)
+        try await cluster.deploy(file(3, db + "x-martlet: {failure_action: rollback}"))
+        #expect(cluster.states == ["1 done", "2 failed", "3 failed", "4 done"])
+        #expect((cluster.services["shop_db"] != nil) == (state == .running))
+        let failure = try #require(cluster.releases[2].failure)
+        let exception = state == .running ? ", except for the first start of db" : ""
+        #expect(failure.lines.first?.hasSuffix(". shop returns to release 1" + exception) == true)
+        #expect(failure.contains("run 'clusterctl volume resolve --discard data task-of-shop'") == (state == .failed))
+    }
+}
