@@ -56,8 +56,10 @@ export function releaseProgress(begun) {
   const report = query(path`/cluster/stacks/${release.Stack}/releases/${release.Number}`,
     { on: ['release'], everyMs: isUnderWay(release) ? 500 : Infinity });
   const steps = report.value?.Lines.map((line) => line.Text).join('\n');
+  const [cause, ...details] = (release.Failure ?? '').split('\n');
   const view = [
-    release.Failure && notice('bad', release.Failure),
+    cause && notice('bad', `Release ${release.Number} failed: ${cause}`),
+    details.length > 0 && preformatted(details.join('\n')),
     h('ul.rows', servicesOf(release.Stack).map((service) => h('li', { key: service.ID },
       link(href('services', service.Spec.Name), service.Spec.Name), status(serviceState(service))))),
     steps && preformatted(steps),

@@ -9,7 +9,7 @@ package import Store
 /// time, so a held task may be placed in the resources that the old one has.
 package enum Succession {
     /// Whether all managers have this `CommandLevel`. An earlier leader would start a held task at once, and would never finish a move.
-    static func isSupported(_ level: Int, in snapshot: Snapshot) -> Bool {
+    package static func isSupported(_ level: Int, in snapshot: Snapshot) -> Bool {
         !snapshot.contains(Node.self) { node in
             (node.role == .manager || node.spec.role == .manager)
                 && node.description.commandLevel ?? CommandLevel.first < level

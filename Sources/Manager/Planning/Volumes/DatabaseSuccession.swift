@@ -17,16 +17,18 @@ package enum DatabaseSuccession {
             let service = snapshot.get(Service.self, task.serviceID), !service.spec.isJob
         else { return }
         let isDatabase = isDatabase(service.spec)
+        let isGuarded = FirstStartGuard.applies(to: task, isDatabase: isDatabase, snapshot)
         // An image may be a database that only its node recognizes.
         let records =
-            isDatabase || task.slot == nil
+            isDatabase || isGuarded || task.slot == nil
             ? snapshot.volumes(onNode: nodeID)
             : snapshot.volumes(boundTo: task.slotName) + snapshot.volumes(ownedBy: task.slotName)
-        guard isDatabase || !records.isEmpty else { return }
+        guard isDatabase || isGuarded || !records.isEmpty else { return }
         let choices = records.filter { $0.nodeID == nodeID && task.volumeLimit?.team.mayMount($0.volume) ?? true }
             .flatMap { $0.replacements ?? [] }
         task.changeData { data in
             data.choices = choices.isEmpty ? nil : choices.suffix(choiceLimit)
+            data.guardsFirstStart = isGuarded ? true : nil
             data.acceptsAnyData = isRollingBackByRule(service, snapshot) ? true : nil
             data.stackServices = isDatabase ? stackServices(of: service, snapshot) : nil
         }
@@ -68,7 +70,7 @@ package enum DatabaseSuccession {
             guard record.volume.labels?[StackLabel.name] == service.spec.stack, let uses = record.uses else {
                 return false
             }
-            let isOpen = record.replacements?.last.map {
+            let isOpen = record.replacements?.last { !$0.resolvesFirstStart }.map {
                 $0.copies && snapshot.volume($0.next, on: record.nodeID)?.uses == nil
             }
             return record.state == .present && record.isReleased != true && isOpen != false

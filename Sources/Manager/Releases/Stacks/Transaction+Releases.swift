@@ -147,6 +147,7 @@ extension Transaction {
         release.services = Set(services.map(\.name) + spec.spared).sorted()
         release.files = spec.stack.files.map(\.spec.name)
         release.digest = try spec.digest
+        release.healthyDependencies = spec.healthyDependencies(in: snapshot)
         switch data {
         case .none: try snapshot.refuseMixedData(in: release.stack)
         case .save:

@@ -60,6 +60,8 @@ public struct StackRelease: ClusterObject {
     public var builtImages: [String] = []
     /// The names of its services, and of the others that it keeps. Nil if an earlier version has written it.
     public var services: [String]?
+    /// The names of the services that others await as healthy; nil for none. Needs `CommandLevel.firstStarts`.
+    public var healthyDependencies: [String]?
     /// The names of its secrets and configs.
     public var files: [String] = []
     /// The same for two releases with the same settings and images.
@@ -119,6 +121,7 @@ public struct StackRelease: ClusterObject {
         case images = "Images"
         case builtImages = "BuiltImages"
         case services = "Services"
+        case healthyDependencies = "HealthyDependencies"
         case files = "Files"
         case digest = "Digest"
         case state = "State"
