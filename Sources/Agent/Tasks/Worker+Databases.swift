@@ -108,5 +108,6 @@ extension DatabaseRules {
         choices = task.data?.choices ?? []
         stackServices = task.data?.stackServices
         renamedData = task.data?.renamedData
+        guardsFirstStart = task.data?.guardsFirstStart
     }
 }

@@ -18,6 +18,8 @@ package struct DatabaseRules: Codable, Sendable {
     package var stackServices: [String]?
     /// See `TaskData.renamedData`.
     package var renamedData: ClusterVolume.Use?
+    /// See `TaskData.guardsFirstStart`.
+    package var guardsFirstStart: Bool?
 
     /// Set by the engine: the directories that it copies before the first start.
     var copies: [Copy] = []

@@ -17,18 +17,20 @@ package enum DatabaseSuccession {
             let service = snapshot.get(Service.self, task.serviceID), !service.spec.isJob
         else { return }
         let isDatabase = isDatabase(service.spec)
+        let isGuarded = FirstStartGuard.applies(to: task, isDatabase: isDatabase, snapshot)
         // An image may be a database that only its node recognizes.
         let records =
-            isDatabase || task.slot == nil
+            isDatabase || isGuarded || task.slot == nil
             ? snapshot.volumes(onNode: nodeID)
             : snapshot.volumes(boundTo: task.slotName) + snapshot.volumes(ownedBy: task.slotName)
-        guard isDatabase || !records.isEmpty else { return }
+        guard isDatabase || isGuarded || !records.isEmpty else { return }
         let choices = records.filter { $0.nodeID == nodeID && task.volumeLimit?.team.mayMount($0.volume) ?? true }
             .flatMap { $0.replacements ?? [] }
         let renamed = isDatabase ? RenamedDatabase(for: task, of: service, snapshot) : nil
         task.changeData { data in
             data.renamedData = renamed?.record.nodeID == nodeID ? renamed?.use : nil
             data.choices = choices.isEmpty ? nil : choices.suffix(choiceLimit)
+            data.guardsFirstStart = isGuarded ? true : nil
             data.acceptsAnyData = isRollingBackByRule(service, snapshot) ? true : nil
             data.stackServices = isDatabase ? stackServices(of: service, snapshot) : nil
         }

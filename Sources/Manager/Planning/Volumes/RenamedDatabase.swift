@@ -49,8 +49,8 @@ struct RenamedDatabase {
             return use.map { RenamedDatabase(record, $0, service, next: places.first?.source ?? slot) }
         }
         let names = places.map(\.source) + [slot]
-        if let chosen = candidates.first(where: { names.contains($0.record.replacements?.last?.next ?? "") }) {
-            guard chosen.record.replacements?.last?.copies == true else { return nil }
+        if let chosen = candidates.first(where: { names.contains($0.record.lastReplacement?.next ?? "") }) {
+            guard chosen.record.lastReplacement?.copies == true else { return nil }
             self = chosen
         } else {
             let open = candidates.filter { !$0.record.isReplaced(snapshot) }
@@ -117,6 +117,9 @@ struct RenamedDatabase {
 }
 
 extension ClusterVolume {
+    /// The last choice of `volume replace` about this data.
+    fileprivate var lastReplacement: VolumeReplacement? { replacements?.last { !$0.resolvesFirstStart } }
+
     /// Whether it has files that the slot has not written. A directory without a task is reported only if it has content.
     fileprivate func hasData(besides slot: String) -> Bool {
         state == .present && isReleased != true
@@ -133,7 +136,7 @@ extension ClusterVolume {
 
     /// Whether a user has left its data behind, or a database runs on a copy of it.
     fileprivate func isReplaced(_ snapshot: Snapshot) -> Bool {
-        guard let choice = replacements?.last else { return false }
+        guard let choice = lastReplacement else { return false }
         return !choice.copies
             || snapshot.contains(ClusterVolume.self) {
                 $0.uses != nil && [$0.volume.name, $0.volume.shortName].contains(choice.next)

@@ -20,6 +20,8 @@ public struct TaskData: Codable, Sendable, Equatable {
     public var renamedData: ClusterVolume.Use?
     /// The name in its slot's `SlotHostname`. Only nodes with `DispatchLevel.hostnames` get one.
     public var hostname: String?
+    /// True if no task may start on the files of a `FirstStart` that has failed. Needs `CommandLevel.firstStarts`.
+    public var guardsFirstStart: Bool?
 
     public init() {}
 
@@ -34,6 +36,7 @@ public struct TaskData: Codable, Sendable, Equatable {
         case stackServices = "StackServices"
         case renamedData = "RenamedData"
         case hostname = "Hostname"
+        case guardsFirstStart = "GuardsFirstStart"
     }
 }
 
