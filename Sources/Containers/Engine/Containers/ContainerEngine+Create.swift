@@ -28,6 +28,7 @@ extension ContainerEngine {
             try await runOnThread(named: "bundle") {
                 try Phase.mount.measure { try bundle.prepare(withFiles: withFiles) }
             }
+            await compareAnonymousVolumes(of: try self.record(id))
             try await containerVolumes.fill(for: specification, areMounted: false)
         } catch {
             await undoCreation(of: record.specification)

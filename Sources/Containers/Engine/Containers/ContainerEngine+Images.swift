@@ -49,6 +49,20 @@ extension ContainerEngine {
         return use
     }
 
+    /// For each seeded volume of a container, the seed's layer in the first container that has started with that
+    /// volume.
+    func earlierSeeds(of record: ContainerRecord) -> [String: String] {
+        var layers: [String: String] = [:]
+        for mount in record.specification.mounts where mount.volume?.seed != nil {
+            guard let name = mount.volumeName else { continue }
+            let first = containerVolumes.users(of: name).compactMap { table[$0] }.filter { $0.startedAt != nil }.min {
+                $0.createdAt < $1.createdAt
+            }
+            layers[name] = first?.specification.mounts.first { $0.volumeName == name }?.volume?.seedLayer?.path
+        }
+        return layers
+    }
+
     /// Gives the files of seeded volumes to the user of a container that may write to them. Its root directory must be mounted.
     func handOverSeededVolumes(of record: ContainerRecord) async throws {
         let specification = record.specification

@@ -55,9 +55,13 @@ extension ContainerEngine {
         try folders.refuseHeld(by: record.specification)
         try await checkBindSources(of: record.specification, createsMissing: true)
         // The daemon may have ended before it created them.
-        if record.startedAt == nil { try await containerVolumes.create(for: record.specification) }
+        if record.startedAt == nil {
+            try await containerVolumes.create(for: record.specification)
+            try await renewAnonymousVolumes(of: record)
+        }
         let mounts = try await containerVolumes.mountForRun(
-            of: record.specification, cgroup: cgroupPath(record.id, record.specification.hostOptions))
+            of: record.specification, cgroup: cgroupPath(record.id, record.specification.hostOptions),
+            earlierSeeds: earlierSeeds(of: record))
         if mounts != record.specification.mounts { try update(record.id) { $0.mounts = mounts } }
         try await admitServer(record.id)
         if record.startedAt == nil { try await copyFormerData(into: mounts) }

@@ -187,10 +187,15 @@ package final class ContainerVolumes: Sendable {
     // MARK: Mounts
 
     /// Mounts the volumes of a container that starts, and returns its mounts with their paths on the host.
-    func mountForRun(of container: ContainerSpecification, cgroup: String) async throws -> [ContainerMount] {
+    ///
+    /// - Parameter earlierSeeds: the layers with which earlier containers have mounted its seeded volumes, by the
+    ///   volumes' names.
+    func mountForRun(of container: ContainerSpecification, cgroup: String, earlierSeeds: [String: String] = [:])
+        async throws -> [ContainerMount]
+    {
         let run = VolumeRun(container: container, cgroup: cgroup)
         let mounts = try await mount(container.mounts, for: Holder(container: container.id), run: run)
-        try await seed(mounts)
+        try await seed(mounts, after: earlierSeeds)
         let paths = paths(container)
         let parts = mounts.enumerated().compactMap { place, mount in
             mount.volume?.subpath.map { (paths.part(place), VolumePart(volume: mount.volume?.path ?? "", path: $0)) }
@@ -203,14 +208,18 @@ package final class ContainerVolumes: Sendable {
         return mounts
     }
 
-    /// Gives mounted volumes their first content. This waits for the start, because the task before may write to a single file until then.
-    private func seed(_ mounts: [ContainerMount]) async throws {
+    /// Gives mounted volumes the project's files. This waits for the start, because the previous task may write to them
+    /// until then.
+    private func seed(_ mounts: [ContainerMount], after earlierSeeds: [String: String]) async throws {
         for mount in mounts {
             guard let name = mount.volumeName, let volume = SeededVolume(mount.volume) else { continue }
             await store.locks.enter(name)
             defer { store.locks.leave(name) }
-            let folder = store.isPlain(name) ? store.local.folder(name) : nil
-            try await runOnThread(named: "volume-seed") { try volume.fill(in: folder) }
+            let (folder, isPlain) = (store.local.folder(name), store.isPlain(name))
+            let problem = try await runOnThread(named: "volume-seed") {
+                try volume.prepare(in: folder, isPlain: isPlain, earlierSeed: earlierSeeds[name])
+            }
+            try await store.relabel(name) { $0[VolumeLabel.outdated] = problem }
         }
     }
 

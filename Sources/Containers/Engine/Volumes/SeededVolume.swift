@@ -20,14 +20,33 @@ struct SeededVolume: Sendable {
     /// The folder or file with the first content; nil if there is none.
     let source: String?
     let isFile: Bool
+    /// See `VolumeSeed.updates`.
+    var updates = false
 
     private var part: [FileTree.Name] { FileTree.names((subpath ?? "").utf8) }
 
-    /// Fills a new volume, and creates the part that is mounted. The caller holds the volume's name.
+    /// Fills a new volume, or gives it the changes of the project. The caller holds the volume's name.
+    ///
+    /// - Parameters:
+    ///   - folder: the directory with the volume's description.
+    ///   - earlierSeed: the source with which an earlier container has mounted the volume.
+    /// - Returns: the value of `VolumeLabel.outdated`; nil if the volume has all of the project's changes.
+    func prepare(in folder: String, isPlain: Bool, earlierSeed: String?) throws -> String? {
+        if isFile { return try updateFile() ? nil : subpath }
+        let wasFilledHere = Files.exists(folder + "/seeded")
+        try fill(in: isPlain ? folder : nil)
+        guard let source else { return nil }
+        return try SeedMerge(volume: volume, source: source, record: folder + "/seed.json").run(writes: updates) {
+            if let earlierSeed { return try FileManifest(at: earlierSeed) }
+            // Version 0.5.0 kept no record. Without one, an update adds files and replaces none.
+            return wasFilledHere && updates ? FileManifest() : try FileManifest(at: source)
+        }
+    }
+
+    /// Fills the new volume of a directory, and creates the part that is mounted.
     ///
     /// - Parameter folder: the folder that contains a plain volume; nil for other volumes.
-    func fill(in folder: String?) throws {
-        if isFile { return try updateFile() }
+    private func fill(in folder: String?) throws {
         // A volume that its program has emptied is not new.
         let mark = folder.map { $0 + "/seeded" }
         if mark.map(Files.exists) != true {
@@ -49,21 +68,47 @@ struct SeededVolume: Sendable {
     ///
     /// A record beside the file has the digest of what was written. It is empty during the write, so that a torn file is not taken for a
     /// changed one. The file keeps its inode, which other containers may have mounted.
-    private func updateFile() throws {
-        guard let source, let subpath else { return }
+    ///
+    /// - Returns: false if both the project and a container have changed it.
+    private func updateFile() throws -> Bool {
+        guard let source, let subpath else { return true }
         let content = try Files.read(source, limit: Limits.fileBytes)
         let path = "\(volume)/\(subpath)"
         let record = path + ".sha256"
         let written = try Self.content(of: record)
-        if let present = try Self.content(of: path), written != [] {
-            guard written == Self.digest(of: present), present != content else { return }
-        }
-        try Self.write([], to: record)
+        let (present, wanted) = (try Self.content(of: path), Self.digest(of: content))
         var status = stat()
         try checked(stat(source, &status), "stat", source)
-        try Self.write(content, to: path, mode: status.st_mode & 0o777)
-        try Self.write(Self.digest(of: content), to: record)
-        try Files.syncDirectory(volume)
+        let isUntouched = present.map { written == [] || written == Self.digest(of: $0) } ?? true
+        if isUntouched, present != content {
+            try Self.write([], to: record)
+            try Self.write(content, to: path, mode: status.st_mode & 0o777)
+        }
+        let hasArrived = isUntouched || present == content
+        if hasArrived, written != wanted || present != content {
+            try Self.write(wanted, to: record)
+            try Files.syncDirectory(volume)
+        }
+        try Self.applyAttributes(status, to: path, isUntouched: isUntouched)
+        return hasArrived || written == wanted
+    }
+
+    /// Gives the single file the seed's owner and mode when these have changed, so that a container's own `chmod` lasts
+    /// until then.
+    private static func applyAttributes(_ status: stat, to path: String, isUntouched: Bool) throws {
+        let attributes = Array("\(status.st_mode) \(status.st_uid) \(status.st_gid)".utf8)
+        let applied = try content(of: path + ".mode")
+        guard applied != attributes else { return }
+        // Version 0.5.0 kept no record of them, and a container that has written the file may have set its own.
+        if applied != nil || isUntouched {
+            let file = try openRegular(path, O_RDONLY)
+            // Root stands for the container's user, and -1 changes nothing.
+            let ids = [status.st_uid, status.st_gid].map { $0 == 0 ? UInt32.max : $0 }
+            try checked(fchown(file.rawValue, ids[0], ids[1]), "fchown", path)
+            try checked(fchmod(file.rawValue, status.st_mode & 0o777), "fchmod", path)
+            _ = consume file
+        }
+        try write(attributes, to: path + ".mode")
     }
 
     private static func digest(of content: [UInt8]) -> [UInt8] { Array(Digest.hex(Digest.sha256(content)).utf8) }
@@ -132,7 +177,7 @@ struct SeededVolume: Sendable {
             }
             _ = consume folder
         }
-        try checked(chown(path, user, group), "chown")
+        try checked(chown(path, user, status.st_gid == 0 ? group : status.st_gid), "chown")
     }
 }
 
@@ -140,6 +185,8 @@ extension SeededVolume {
     /// Nil for a volume without a seed, and for one that is not mounted.
     init?(_ use: VolumeUse?) {
         guard let use, let seed = use.seed, let path = use.path, seed.isValid(subpath: use.subpath) else { return nil }
-        self.init(volume: path, subpath: use.subpath, source: use.seedLayer?.path, isFile: seed.file != nil)
+        self.init(
+            volume: path, subpath: use.subpath, source: use.seedLayer?.path, isFile: seed.file != nil,
+            updates: seed.updates == true)
     }
 }

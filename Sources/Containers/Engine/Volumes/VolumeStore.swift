@@ -60,9 +60,15 @@ public final class VolumeStore: Sendable {
 
     /// Adds labels to a volume. The caller holds the name.
     func add(_ labels: [String: String], to name: String) async throws {
-        guard var volume = volume(name) else { throw Self.missing(name) }
-        volume.labels.merge(labels) { $1 }
-        try await save(volume)
+        try await relabel(name) { $0.merge(labels) { $1 } }
+    }
+
+    /// Changes the labels of a volume, and writes them only if they differ. The caller holds the name.
+    func relabel(_ name: String, _ change: (inout [String: String]) -> Void) async throws {
+        guard let present = volume(name) else { throw Self.missing(name) }
+        var volume = present
+        change(&volume.labels)
+        if volume != present { try await save(volume) }
     }
 
     /// Gives a volume the options of a request for it, if its driver can change them. The caller holds the name.

@@ -52,6 +52,7 @@ extension ServiceSpec: ManagerFeatureUser {
             ),
             (!taskTemplate.mountedImages.isEmpty, CommandLevel.releases, "mounts of images"),
             (taskTemplate.hasSeeds, CommandLevel.folders, "volumes for relative paths"),
+            (taskTemplate.updatesSeeds, CommandLevel.seedUpdates, "updates of the files in a volume"),
             (labels?[JobTimeLimit.label] != nil, CommandLevel.gitHosts, "time limits of jobs"),
             (taskTemplate.hasSecretVariables, CommandLevel.gitHosts, "secrets as variables"),
             (isScaled, CommandLevel.workloads, "numbers of replicas that follow the load"),

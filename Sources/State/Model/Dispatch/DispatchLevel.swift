@@ -46,6 +46,8 @@ public enum DispatchLevel {
     public static let requiredCopies = 3
     /// An agent takes operations that undo a restore.
     public static let undo = 3
+    /// An agent understands `VolumeSeed.updates` and `ContainerSpec.renewalLabel`.
+    public static let volumeUpdates = 3
     /// An agent answers `probe`.
     public static let nodeProbes = 3
     /// A manager takes `nodesLosingLargePackets`.

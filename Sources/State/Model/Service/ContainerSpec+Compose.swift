@@ -6,6 +6,8 @@ extension ContainerSpec {
     package static let optionLabelPrefix = "martlet.stack.option."
     /// Set for an empty `entrypoint`, which removes that of the image.
     package static let noEntrypointLabel = optionLabelPrefix + "no-entrypoint"
+    /// The ID of the last `--renew-anon-volumes`. A node renews each anonymous volume once for an ID.
+    package static let renewalLabel = optionLabelPrefix + "renew-volumes"
     /// The sysctl that holds `domainname`.
     package static let domainNameSysctl = "kernel.domainname"
 

@@ -2,6 +2,12 @@ import Platform
 
 /// The labels that volumes get from services, and that nodes report.
 extension VolumeLabel {
+    /// Set by a node on a volume that lacks newer files. On an anonymous volume, whose image has them: `SLOT:PATH`. On
+    /// a volume with a seed: the path of a file that both the project and a task have changed, or `wholeSeed`.
+    package static let outdated = "martlet.stack.outdated"
+    /// The value of `outdated` for a volume that was filled from another version of the project, and is not updated.
+    package static let wholeSeed = "."
+
     /// Bytes of the labels of one volume in a report, which has up to `VolumeReport.limit` volumes.
     private static let reportedBytes = 1_024
 
@@ -15,7 +21,9 @@ extension VolumeLabel {
     /// - Parameter required: labels that are added in any case, and replace others of the same key.
     public static func reported(_ labels: [String: String], with required: [String: String] = [:]) -> [String: String] {
         let size = { (label: (key: String, value: String)) in #""\#(label.key)":"\#(label.value)","#.utf8.count }
-        var (result, room) = (required, reportedBytes - required.map(size).reduce(0, +))
+        var result = required
+        if let value = labels[outdated], value.utf8.count <= reportedBytes / 2 { result[outdated] = value }
+        var room = reportedBytes - result.map(size).reduce(0, +)
         for label in labels.sorted(by: { (size($0), $0.key) < (size($1), $1.key) }) where result[label.key] == nil {
             // A control character takes six bytes in JSON.
             guard size(label) <= room, !isReserved(label.key),

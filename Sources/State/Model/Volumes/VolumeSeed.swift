@@ -6,6 +6,8 @@ public struct VolumeSeed: Codable, Sendable, Equatable {
     /// Set if the path is a single file: its name at the top of the layer. The mount's subpath is its name in the volume. Unlike a folder,
     /// the file follows the image until a container has changed it.
     public var file: String?
+    /// True if the files of a directory follow the image in the same way. Needs `CommandLevel.seedUpdates`.
+    public var updates: Bool?
 
     public init(image: String? = nil, file: String? = nil) {
         self.image = image
@@ -21,12 +23,18 @@ public struct VolumeSeed: Codable, Sendable, Equatable {
     enum CodingKeys: String, CodingKey {
         case image = "Image"
         case file = "File"
+        case updates = "Updates"
     }
 }
 
 extension TaskSpec {
     /// The lowest `DispatchLevel` of a node that can run it. Earlier versions would leave a volume with a seed empty.
-    public var dispatchLevel: Int { hasSeeds ? DispatchLevel.folders : 0 }
+    public var dispatchLevel: Int { updatesSeeds ? DispatchLevel.volumeUpdates : hasSeeds ? DispatchLevel.folders : 0 }
+
+    /// Whether one of its volumes has `VolumeSeed.updates`.
+    public var updatesSeeds: Bool {
+        containerSpec?.mounts?.contains { $0.volumeOptions?.seed?.updates == true } ?? false
+    }
 
     /// Whether one of its volumes has a `VolumeSeed`.
     public var hasSeeds: Bool { containerSpec?.mounts?.contains { $0.volumeOptions?.seed != nil } ?? false }

@@ -1,0 +1,136 @@
+import CLinux
+import Glibc
+import Images
+import Model
+import Platform
+
+/// Anonymous volumes of a stack pass to the next task, where they hide the files of a newer image. The node labels such
+/// a volume as outdated, and fills it again on request. The volumes of database servers are exempt from both.
+extension ContainerEngine {
+    private enum Label {
+        /// The `FileManifest.contentDigest` of the files that the volume was filled with.
+        static let filled = "martlet.volume.filled"
+        /// `IMAGE DIGEST`: the last image that was compared with the volume, and the digest of its files at the
+        /// volume's path.
+        static let compared = "martlet.volume.compared"
+        /// `REQUEST ARRIVAL`: the last `ContainerSpec.renewalLabel` that the volume has seen, and its `arrivedBy` at
+        /// that time.
+        static let renewal = "martlet.volume.renewal"
+    }
+
+    /// Compares the anonymous volumes of a new container with its image. Call it before they are filled.
+    ///
+    /// The previous task still runs at this point, so reading the image adds no downtime. A failure does not stop the
+    /// container.
+    func compareAnonymousVolumes(of record: ContainerRecord) async {
+        guard let owner = record.specification.volumeOwner else { return }
+        let mounts = await renewableMounts(of: record)
+        for volume in volumes.all where volume.owner == owner {
+            await volumes.locks.enter(volume.name)
+            defer { volumes.locks.leave(volume.name) }
+            do {
+                if let mount = mounts.first(where: { $0.volumeName == volume.name }) {
+                    try await compare(volume.name, at: mount.target, with: record)
+                } else {
+                    try await volumes.relabel(volume.name) { $0[VolumeLabel.outdated] = nil }
+                }
+            } catch {
+                log.warning("cannot compare a volume with its image", ["volume": volume.name, "error": "\(error)"])
+            }
+        }
+    }
+
+    /// Empties the anonymous volumes for which the image has files, once for each request. Their data becomes a volume
+    /// that is set aside.
+    func renewAnonymousVolumes(of record: ContainerRecord) async throws {
+        for name in await renewableMounts(of: record).compactMap(\.volumeName) {
+            await volumes.locks.enter(name)
+            defer { volumes.locks.leave(name) }
+            guard let volume = volumes.volume(name), containerVolumes.holds[name] == nil else { continue }
+            let mark = Self.renewalMark(of: volume, record)
+            let seen = volume.labels[Label.renewal]
+            // Data that a restore has brought here may be older than the request, and must stay.
+            let hasArrived = String(seen?.cut(byte: " ").after ?? "") != volume.arrivedBy ?? ""
+            let files = Self.comparedFiles(of: volume, record)
+            let renews = Self.request(of: record) != nil && seen != mark && !hasArrived && files != nil
+            if renews { try await setDataAside(of: volume) }
+            try await volumes.relabel(name) { labels in
+                labels[Label.renewal] = mark
+                guard renews else { return }
+                labels[Label.filled] = files
+                labels[VolumeLabel.outdated] = nil
+            }
+        }
+    }
+
+    private func renewableMounts(of record: ContainerRecord) async -> [ContainerMount] {
+        guard record.specification.volumeOwner != nil, record.specification.labels[StackLabel.name] != nil else {
+            return []
+        }
+        let mounts = record.specification.mounts.filter { mount in
+            mount.volume?.isAnonymous == true && mount.volume?.skipsImageContent != true
+                && mount.volumeName.map(volumes.isPlain) == true
+        }
+        guard !mounts.isEmpty, await server(in: record) == nil else { return [] }
+        return mounts
+    }
+
+    private func compare(_ name: String, at target: String, with record: ContainerRecord) async throws {
+        guard let volume = volumes.volume(name) else { return }
+        let (root, data) = (paths(record.id).root, volumes.local.data(name))
+        let (known, filled) = (Self.comparedFiles(of: volume, record), volume.labels[Label.filled])
+        // Earlier versions have noted nothing. The root of the running task shows what its image has at the path.
+        let running = containerVolumes.mounting(name).first.map { paths($0).root }
+        let (files, first, isNew) = try await runOnThread(named: "volume-compare") {
+            let files = try known ?? Self.digest(of: target, in: root)
+            let isNew = try Files.list(data).isEmpty
+            guard files != nil, !isNew else { return (files, isNew ? files : filled, isNew) }
+            return (files, try filled ?? running.map { try Self.digest(of: target, in: $0) ?? "" } ?? files, false)
+        }
+        try await volumes.relabel(name) { labels in
+            labels[Label.filled] = first
+            labels[Label.compared] = files.map { "\(Self.imageName(of: record)) \($0)" }
+            labels[VolumeLabel.outdated] = files == nil || files == first ? nil : "\(volume.owner ?? ""):\(target)"
+            if isNew { labels[Label.renewal] = Self.renewalMark(of: volume, record) }
+        }
+    }
+
+    /// The two volumes exchange their directories. So the data belongs to a volume at any moment, and a running task
+    /// keeps its files.
+    private func setDataAside(of volume: Volume) async throws {
+        let aside = volumes.aside(volume, as: .replaced, at: time.wall)
+        try await containerVolumes.install(aside, from: nil)
+        let (data, other) = (volumes.local.data(volume.name), volumes.local.data(aside.name))
+        try await runOnThread(named: "volume") {
+            // 2 is RENAME_EXCHANGE.
+            try checked(cl_renameat2(AT_FDCWD, data, AT_FDCWD, other, 2), "renameat2", data)
+            try Files.syncDirectory(Files.parent(of: data))
+        }
+    }
+
+    /// Nil if the root has no files at the path.
+    private static func digest(of path: String, in root: String) throws -> String? {
+        guard let directory = try RootDirectory(path: root).openDirectory(path) else { return nil }
+        let manifest = try FileManifest(of: directory.rawValue)
+        _ = consume directory
+        return manifest.entries.values.contains { $0.type != S_IFDIR } ? manifest.contentDigest : nil
+    }
+
+    /// The digest of the files that the container's image has for the volume; nil if it has none, or was not compared
+    /// last.
+    private static func comparedFiles(of volume: Volume, _ record: ContainerRecord) -> String? {
+        volume.labels[Label.compared]?.after(bytes: imageName(of: record) + " ").map(String.init)
+    }
+
+    private static func imageName(of record: ContainerRecord) -> String { String(record.image.description.suffix(16)) }
+
+    private static func request(of record: ContainerRecord) -> String? {
+        record.specification.labels[ContainerSpec.renewalLabel].map { Digest.hex(Digest.sha256($0).prefix(8)) }
+    }
+
+    /// Nil for a volume that has neither seen a request nor come from elsewhere.
+    private static func renewalMark(of volume: Volume, _ record: ContainerRecord) -> String? {
+        let words = [request(of: record), volume.arrivedBy]
+        return words == [nil, nil] ? nil : words.map { $0 ?? "" }.joined(separator: " ")
+    }
+}
