@@ -39,6 +39,24 @@ extension Dockerfile {
         }.compactMap { $0.map(plain) }
     }
 
+    /// The patterns of the files that its steps read from the build context. Nil if only a build can tell: a pattern
+    /// has a variable or quotes, or there is none, as when the base image copies the files with `ONBUILD`.
+    package var contextPatterns: [String]? {
+        let patterns = instructions.flatMap { instruction -> [String] in
+            switch instruction {
+            case .copy(let copy) where copy.from == nil: copy.sources
+            case .run(let run):
+                run.mounts.compactMap { text in
+                    guard let mount = try? RunMount(text, { $0 }) else { return "." }
+                    return mount.kind == .bind && mount.from == nil ? mount.source ?? "." : nil
+                }
+            default: []
+            }
+        }
+        let special = Array("$\"'".utf8) + [escape]
+        return patterns.isEmpty || patterns.contains { $0.utf8.contains(where: special.contains) } ? nil : patterns
+    }
+
     /// A word without its quotes and variables.
     private func plain(_ word: String) -> String {
         (try? WordExpansion(escape: escape) { _ in nil }.expand(word)) ?? ""

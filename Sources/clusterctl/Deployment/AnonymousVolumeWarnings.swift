@@ -74,7 +74,8 @@ enum AnonymousVolumeWarnings {
         return volumes.filter { $0.slots.contains { $0.after(bytes: prefix).flatMap { Int($0) } != nil } }
     }
 
-    private static func anonymous(of spec: ServiceSpec, among volumes: [VolumeSummary]) -> VolumeSummary? {
+    /// The first anonymous volume that a slot of the service is bound to.
+    static func anonymous(of spec: ServiceSpec, among volumes: [VolumeSummary]) -> VolumeSummary? {
         bound(to: spec, among: volumes).first { isAnonymous($0, in: spec) }
     }
 

@@ -30,7 +30,15 @@ struct ProjectFiles {
         "For mounts with relative paths: send the files, or use those of each node (default send if the daemon is remote)"
     )
 
+    static let updateOption = Syntax.Option.repeated(
+        "update-files", "PATH",
+        "Copy the changes of this writable directory of the project to its volume. Files that tasks have written stay")
+
     private let getsData: Bool
+    private let project: String
+    /// See `Stack.updatedPaths`.
+    private let updatedPaths: [String]
+    private var omissions: [Omission] = []
     /// The archives that no node has yet, by the names of their images.
     private var missing: [String: ProjectArchive] = [:]
     /// The images that the stack uses at present.
@@ -41,6 +49,8 @@ struct ProjectFiles {
     /// - Parameter getsData: whether the stack is a preview whose volumes get copies of other data.
     init(in stack: inout Stack, _ choice: Choice, getsData: Bool = false, _ session: Session) async throws {
         self.getsData = getsData
+        project = stack.projectDirectory
+        updatedPaths = stack.updatedPaths
         guard choice != .none, !stack.relativeSources.isEmpty,
             try await session.engine.releasesIfKept(of: stack.name) != nil
         else { return }
@@ -58,6 +68,7 @@ struct ProjectFiles {
             throw Failure("\(error)")
         }
         try await mountImages(in: &stack, choice, present: present)
+        stack.omissions += omissions
     }
 
     var isComplete: Bool { missing.isEmpty }
@@ -69,7 +80,7 @@ struct ProjectFiles {
             // Web servers take the times of files for their versions, so new content gets a new time.
             let answer = try await session.engine.open(
                 .post, ["images", "create"], query: [("fromSrc", "-")], headers: ["Content-Type": "application/x-tar"],
-                body: archive.body(time: session.now.seconds))
+                body: HTTPBody(try await archive.bytes(time: session.now.seconds)))
             var messages = ProgressMessages()
             let lines = try messages.feed(try await answer.body.collect(upTo: 1 << 20)) + (try messages.finish())
             let digest = try await session.engine.digest(ofNewImage: lines.last ?? "", clock: SystemTime())
@@ -88,6 +99,24 @@ struct ProjectFiles {
         missing[name] = archive
         return name
     }
+
+    /// The name of an archive's image; nil if it is too large. Unchanged files keep the image that version 0.5.0 has
+    /// sent, because another one would replace their tasks.
+    private mutating func name(of archive: ProjectArchive, at path: ProjectPath) async throws -> String? {
+        guard let name = try await archive.name() else { return nil }
+        let names = known.map(\.name)
+        guard !names.isEmpty, !names.contains(name), let legacy = try await archive.legacyName(), names.contains(legacy)
+        else { return name }
+        guard try await archive.differsFromLegacy() else { return legacy }
+        if isUpdated(path) { return name }
+        omissions.append(
+            Omission(
+                "an earlier version has sent \(path) without its owners and modes",
+                remedy: Omission.updateAdvice(for: path.description)))
+        return legacy
+    }
+
+    private func isUpdated(_ path: ProjectPath) -> Bool { updatedPaths.contains(where: path.isNamed) }
 
     // MARK: Read-only paths
 
@@ -113,8 +142,8 @@ struct ProjectFiles {
                         "\(service.place(of: .mount(mount.target))): \(source), which is mounted at \(mount.target), does not exist"
                     )
                 }
-                let archive = ProjectArchive(path: path)
-                if names[path] == nil { names[path] = try await archive.name() }
+                let archive = ProjectArchive(path: path, project: project)
+                if names[path] == nil { names[path] = try await self.name(of: archive, at: written) }
                 guard let name = names[path] else {
                     throw Failure(
                         "\(archive.lastPart) has more than \(ProjectArchive.limit >> 20) MiB, which is the most that a mount can send to the nodes",
@@ -140,7 +169,7 @@ struct ProjectFiles {
                 hint: "Upgrade clusterd on its nodes, or deploy with --files node to mount the paths of each node.")
         }
         for volume in places.volumes {
-            let seed = try await seed(of: volume, in: stack.name, places) { session.console.warn(of: [$0]) }
+            let seed = try await seed(of: volume, in: stack, places) { session.console.warn(of: [$0]) }
             if !volume.exists, volume.presentSeed == nil, !getsData {
                 let start = seed.image == nil ? "empty" : "with the files of the project"
                 session.console.line(
@@ -152,59 +181,78 @@ struct ProjectFiles {
         }
     }
 
-    /// A folder whose volume exists keeps its seed, so that a change of its files replaces no task.
+    /// A directory whose volume exists keeps its seed unless the user asks for an update, so that a change of its files
+    /// replaces no task.
     private mutating func seed(
-        of volume: ProjectVolume, in stack: String, _ places: ProjectPlaces, warn: (String) -> Void
-    )
-        async throws -> VolumeSeed
-    {
+        of volume: ProjectVolume, in stack: Stack, _ places: ProjectPlaces, warn: (String) -> Void
+    ) async throws -> VolumeSeed {
         let former = volume.presentSeed ?? VolumeSeed()
         guard places.isMounted(volume.path) else {
-            for part in places.newParts(of: volume) where Self.archive(of: part) != nil {
-                warn(Self.staysHere(part, volume))
+            for part in places.newParts(of: volume) where archive(of: part) != nil {
+                omissions.append(
+                    Omission(
+                        "the files of \(part) do not arrive, because it is a part of the volume \(volume.name)",
+                        remedy: "Mount \(volume.path) too. Then: " + Omission.updateAdvice(for: volume.path.description)
+                    ))
             }
             return former
         }
-        guard let archive = Self.archive(of: volume.path) else {
+        guard let archive = archive(of: volume.path) else {
             guard volume.isFile, former.image == nil else { return former }
             throw Failure(
                 "the file \(volume.path) does not exist",
                 hint: "Create it. The file in the volume \(volume.name) stays if a task has changed it.")
         }
-        // Files that a container has written on this machine may be unreadable. That matters only if they are to travel.
-        let name = access(archive.path, R_OK) == 0 ? try? await archive.name() : nil
-        if let name, name == former.image.map({ PinnedImage($0).name }) { return former }
-        if volume.exists, !volume.isFile {
-            warn(Self.staysHere(volume.path, volume))
-            // After `stack rm`, nodes without the volume still need a first content.
-            if name == nil || volume.presentSeed != nil { return former }
+        let hasDatabase = !volume.isFile && stack.hasDatabase(in: volume.name)
+        let updates = !volume.isFile && isUpdated(volume.path)
+        guard !updates || !hasDatabase else {
+            throw Failure(
+                "cannot update the files of \(volume.path), because a database keeps its data there",
+                hint: "Mixing two versions of its files would corrupt it. Load a dump instead.")
         }
+        // The project's copy of a database is not a change that anybody expects to arrive.
+        if hasDatabase, volume.exists, volume.presentSeed != nil { return former }
+        // Files that a container has written on this machine may be unreadable. That matters only if they are to
+        // travel.
+        let name = access(archive.path, R_OK) == 0 ? try? await self.name(of: archive, at: volume.path) : nil
+        let isSame = name != nil && name == former.image.map { PinnedImage($0).name }
+        if isSame, !updates || former.updates == true { return former }
         guard let name else {
-            if former.image != nil {
-                warn(Self.staysHere(volume.path, volume))
-                return former
+            guard !updates, former.image != nil || volume.exists && !volume.isFile else {
+                throw Self.cannotTravel(volume, in: stack.name)
             }
-            throw Self.cannotTravel(volume, in: stack)
+            omissions.append(
+                Omission(
+                    "\(volume.path) cannot be read or has more than \(ProjectArchive.limit >> 20) MiB, so its changes do not arrive",
+                    remedy:
+                        "Copy files into a task with 'clusterctl cp', or move those that need not arrive out of the project"
+                ))
+            return former
         }
         if volume.exists, volume.isFile {
             warn(
                 "\(volume.path) replaces the file in the volume \(volume.name), unless a task has changed that. With :ro it always does"
             )
+        } else if volume.exists, !updates {
+            guard volume.presentSeed == nil else {
+                omissions.append(.changedFiles(at: volume.path.description, volume: volume.name))
+                return former
+            }
+            // After `stack rm`, nodes without the volume still need a first content. The node that has it compares the
+            // files.
+            warn("the volume \(volume.name) of \(volume.path) exists, and keeps its files")
         }
-        return VolumeSeed(image: image(name, of: archive), file: volume.isFile ? archive.lastPart : nil)
+        var seed = VolumeSeed(image: image(name, of: archive), file: volume.isFile ? archive.lastPart : nil)
+        if updates { seed.updates = true }
+        return seed
     }
 
     /// Nil if the project has nothing there.
-    private static func archive(of path: ProjectPath) -> ProjectArchive? {
+    private func archive(of path: ProjectPath) -> ProjectArchive? {
         guard let resolved = Files.resolved(path.absolute), (try? Files.list(resolved))?.isEmpty != true else {
             return nil
         }
-        return ProjectArchive(path: resolved, isSeed: true)
-    }
-
-    private static func staysHere(_ path: ProjectPath, _ volume: ProjectVolume) -> String {
-        "changes of \(path) do not arrive, because the volume \(volume.name) is filled only once. If no service writes there, add :ro to "
-            + "the mounts of \(volume.path), and the files travel with each deployment"
+        return ProjectArchive(path: resolved, isSeed: true, project: project)
     }
 
     private static func cannotTravel(_ volume: ProjectVolume, in stack: String) -> Failure {

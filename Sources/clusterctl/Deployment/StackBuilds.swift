@@ -17,16 +17,7 @@ enum StackBuilds {
         var built: [StackBuild] = []
         let chain = BuildChain(stack.orderedBuilds.map { ([$0.key], $0.build) })
         for (_, build) in chain.all where !built.contains(build) {
-            if !all, try await exists(build, of: stack, state, session) {
-                if !state.services(of: stack.name).contains(where: {
-                    build.names.contains($0.spec.pinnedImage.familiarName)
-                }) {
-                    session.console.warn(of: [
-                        "the stack gets the \(build.image) that was built earlier, perhaps from other sources. --build builds it again"
-                    ])
-                }
-                continue
-            }
+            if !all, try await exists(build, of: stack, state, session) { continue }
             session.console.line("building \(build.image) from \(build.context)")
             let draft = try build.dockerfileText.map { try TemporaryFile(Array($0.utf8)) }
             try await Build.run(self.arguments(for: chain.prepared(build), dockerfile: draft?.path), in: session)
@@ -57,9 +48,11 @@ enum StackBuilds {
     }
 
     /// The services that a failed deployment has left on an older build than others of the stack, by their names in the files. Those
-    /// that were rolled back from the newer one keep theirs, with a warning.
-    static func leftBehind(_ stack: Stack, _ state: StackState, _ session: Session) async -> Set<String> {
-        var behind: Set<String> = []
+    /// that were rolled back from the newer one keep theirs, which is an omission.
+    static func leftBehind(_ stack: Stack, _ state: StackState, _ session: Session) async -> (
+        keys: Set<String>, omissions: [Omission]
+    ) {
+        var (behind, omissions) = (Set<String>(), [Omission]())
         let present = state.services(of: stack.name)
         for name in Set(stack.services.compactMap(\.build).flatMap(\.names)).sorted() {
             let users = present.filter { $0.spec.pinnedImage.familiarName == name }
@@ -75,15 +68,16 @@ enum StackBuilds {
                     continue
                 }
                 if user.updateStatus?.state.hasPrefix("rollback") == true || isNewest(user.previousSpec) {
-                    session.console.warn(
-                        "Warning: \(user.name ?? "") was rolled back and keeps an older \(name) than other services of the stack. "
-                            + "Correct the sources and deploy with --build")
+                    omissions.append(
+                        Omission(
+                            "\(user.name ?? "") was rolled back and keeps an older \(name) than other services of the stack",
+                            remedy: "Correct the sources and run 'clusterctl stack deploy --build \(stack.name)'"))
                 } else {
                     behind.insert(service.key)
                 }
             }
         }
-        return behind
+        return (behind, omissions)
     }
 
     /// Fails if other nodes could not get the new images, and would run their own images of those names.
@@ -98,25 +92,19 @@ enum StackBuilds {
                 + "without --build, and run 'clusterctl service update --force' for its services.")
     }
 
-    /// The builds whose images exist, and those that a deployment would run. Each image is listed once.
-    static func survey(_ stack: Stack, _ state: StackState, _ session: Session) async throws -> (
-        present: [StackBuild], missing: [StackBuild]
-    ) {
-        var (present, missing) = ([StackBuild](), [StackBuild]())
+    /// The builds that a deployment would run without `--build`. Each image is listed once.
+    static func missing(_ stack: Stack, _ state: StackState, _ session: Session) async throws -> [StackBuild] {
+        var missing: [StackBuild] = []
         var seen: Set<String> = []
         for build in stack.services.compactMap(\.build) where seen.insert(build.image).inserted {
             do {
-                if try await exists(build, of: stack, state, session) {
-                    present.append(build)
-                } else {
-                    missing.append(build)
-                }
+                if try await !exists(build, of: stack, state, session) { missing.append(build) }
             } catch let error as EngineError where error.status == 403 {
                 // A token may plan services without the right to read images.
                 continue
             }
         }
-        return (present, missing)
+        return missing
     }
 
     /// Whether the node has the image, or the stack runs one that another node has built. An image of the same name that only

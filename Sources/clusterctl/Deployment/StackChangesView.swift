@@ -55,27 +55,26 @@ enum StackChangesView {
 
     /// Has the managers plan the tasks of a release, and prints its changes.
     ///
+    /// - Parameter builds: those that the deployment would run.
     /// - Returns: whether it changes anything.
     static func show(
-        _ check: StackCheck, of release: ReleaseSpec, builds: (present: [StackBuild], missing: [StackBuild]),
+        _ check: StackCheck, of release: ReleaseSpec, builds: [StackBuild],
         _ session: Session
     ) async throws -> Bool {
         let (changes, console) = (namingImages(check.changes, of: release), session.console)
         let tasks = try await check.plans()
         console.warn(of: warnings(in: tasks))
-        for build in builds.missing {
+        for build in builds {
             console.line(Terminal.harmless("+ image \(build.image)  built from \(build.context)"))
         }
         for line in lines(changes, prunes: release.prunes, tasks: tasks) { console.line(line) }
-        for build in builds.present {
-            console.line(Terminal.harmless("  image \(build.image) exists. 'stack deploy --build' builds it again"))
-        }
         let paused = changes.unchanged.filter(\.isPaused).compactMap(\.updateText)
         console.warn(of: changes.unchanged.flatMap { $0.serviceStatus?.volumeWaits ?? [] })
         for text in paused { console.line("! service \(text)") }
         let isSame =
-            changes.isEmpty && builds.missing.isEmpty && paused.isEmpty && (!release.prunes || changes.leftOver.isEmpty)
-        if isSame { console.line("\(release.stack.name) is up to date") }
+            changes.isEmpty && builds.isEmpty && paused.isEmpty && (!release.prunes || changes.leftOver.isEmpty)
+        console.warn(of: release.stack.omissionWarnings)
+        if isSame { console.line(release.stack.unchangedSummary) }
         return !isSame
     }
 

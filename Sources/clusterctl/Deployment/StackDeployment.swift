@@ -28,6 +28,8 @@ struct StackDeployment {
     var newerBuilds: [String: String] = [:]
     /// The running services for which `askingRegistries` got no answer.
     var unanswered: [Service] = []
+    /// The request of `--renew-anon-volumes`.
+    var renewal: VolumeRenewal?
     /// Whether the user has seen the plan and agreed to it.
     var isAgreed = false
 
@@ -73,7 +75,7 @@ struct StackDeployment {
                 try await rollOut(release, from: check.state, session)
             }
             await AnonymousVolumeWarnings.warnOfNewVolumes(check.changes, before: volumes, session)
-            try await conclude(check, session)
+            try await conclude(release.stack, check, session)
         }
     }
 
@@ -82,15 +84,22 @@ struct StackDeployment {
     /// - Returns: whether it would change anything.
     @discardableResult
     func plan(in session: Session) async throws -> Bool {
-        let continuation = try await session.engine.continuation(of: try await withLoginsAndFiles(session).release)
+        let defined = try await withLoginsAndFiles(session).release
+        let continuation = try await session.engine.continuation(of: defined)
         var release = continuation.release
         for hazard in continuation.hazards { session.console.line(Hazards.mark + hazard) }
         let state = try await StackState.load(session.engine, of: stack.name)
         let behind = await StackBuilds.leftBehind(release.stack, state, session)
         let changes = try await askingRegistries(continuation, session).changes(
-            of: &release, from: state, outdated: behind)
+            of: &release, from: state, outdated: behind.keys)
         await warn(of: release.stack, changes, continuation, session)
-        let builds = try await StackBuilds.survey(release.stack, state, session)
+        var builds = try await StackBuilds.missing(release.stack, state, session)
+        for (build, omission) in BuildRecords(of: defined.stack).outdated(besides: Set(builds.flatMap(\.names))) {
+            if buildsOnWorker { builds.append(build) } else { release.stack.omissions.append(omission) }
+        }
+        release.stack.omissions += behind.omissions
+        release.stack.omissions += await OutdatedVolumes.omissions(
+            of: release.stack, renews: renewal != nil, session.engine)
         return try await StackChangesView.show(
             StackCheck(release, changes, from: state, session.engine), of: release, builds: builds, session)
     }
@@ -100,8 +109,15 @@ struct StackDeployment {
         if arguments.flag("ignore-unsupported") { release.stack.ignoresUnsupported = true }
         release.logins.merge(await session.logins(for: stack)) { _, own in own }
         release.use(logins: logins)
+        try await addRecords(to: &release.stack, session)
         let layers = try await ProjectFiles(in: &release.stack, files, getsData: getsData, session)
         return (release, layers)
+    }
+
+    /// Adds the labels of `Stack.keepRecords`, and the request for new anonymous volumes.
+    private func addRecords(to stack: inout Stack, _ session: Session) async throws {
+        stack.keepRecords(of: try await session.engine.services(inStack: stack.name).map(\.spec))
+        await renewal?.apply(to: &stack, session)
     }
 
     /// Compares a release with the cluster, and notes its images in it.
@@ -146,6 +162,7 @@ struct StackDeployment {
         // Problems with the cluster are told before anything is built.
         let first = try await session.engine.continuation(of: defined)
         session.console.warn(of: first.hazards)
+        session.console.warn(of: first.release.stack.omissionWarnings)
         var release = first.release
         let asked = await askingRegistries(first, session)
         var check = try await StackCheck.passed(by: release, session.engine) { state in
@@ -156,34 +173,42 @@ struct StackDeployment {
         if !isAgreed { try await Hazards.confirm(first.hazards, arguments, session) }
         guard stack.services.contains(where: { $0.build != nil }) || !layers.isComplete else { return (release, check) }
         var (built, digests) = (Set<String>(), [String: String]())
+        let records = BuildRecords(of: defined.stack)
         if buildsOnWorker {
             let result = try await WorkerBuilds.run(stack, logins: logins, session)
             if let again = try withExposedPorts?(result.exposedPorts).release(prunes: true) {
                 defined.stack = again.stack
                 defined.sourceContent = again.sourceContent
+                try await addRecords(to: &defined.stack, session)
             }
             digests = result.digests
             built = Set(digests.keys)
         } else {
             built = try await StackBuilds.run(stack, check.state, all: buildsAll, session)
         }
+        records.record(built, in: &defined.stack)
         try await layers.send(for: &defined.stack, session)
         // Builds take a while, in which the cluster may have changed.
         release = try await session.engine.continuation(of: defined).release
+        var omissions: [Omission] = []
         check = try await StackCheck.passed(by: release, session.engine) { state in
             let outdated = try await outdated(in: state, built: built, digests: digests, session)
-            return try asked.changes(of: &release, from: state, outdated: outdated, built: built, digests: digests)
+            omissions = outdated.omissions
+            return try asked.changes(of: &release, from: state, outdated: outdated.keys, built: built, digests: digests)
         }
+        release.stack.omissions += records.outdated(besides: built).map(\.omission) + omissions
         return (release, check)
     }
 
     /// The services that do not run the newest build of their image, by their names in the files.
     private func outdated(
         in state: StackState, built: Set<String>, digests: [String: String], _ session: Session
-    ) async throws -> Set<String> {
-        if buildsOnWorker { return WorkerBuilds.outdated(stack, state, digests: digests) }
+    ) async throws -> (keys: Set<String>, omissions: [Omission]) {
+        if buildsOnWorker { return (WorkerBuilds.outdated(stack, state, digests: digests), []) }
         let outdated = try await StackBuilds.outdated(stack, state, built: built, session)
-        return buildsAll ? outdated : outdated.union(await StackBuilds.leftBehind(stack, state, session))
+        if buildsAll { return (outdated, []) }
+        let behind = await StackBuilds.leftBehind(stack, state, session)
+        return (outdated.union(behind.keys), behind.omissions)
     }
 
     /// - Returns: nil if the managers have a version without releases.
@@ -213,14 +238,17 @@ struct StackDeployment {
         try await rollout.removeOutdatedFiles { known.contains($0.id) }
     }
 
-    private func conclude(_ check: StackCheck, _ session: Session) async throws {
+    private func conclude(_ deployed: Stack, _ check: StackCheck, _ session: Session) async throws {
+        var deployed = deployed
+        deployed.omissions += await OutdatedVolumes.omissions(of: deployed, session.engine)
+        session.console.warn(of: deployed.omissionWarnings)
         await AnonymousVolumeWarnings.warnOfBindings(check.changes, session)
         if check.state.services(of: stack.name).isEmpty { await remindOfBackups(session) }
         let paused = try await stillPaused(check.state.services(of: stack.name), session)
         // Otherwise the wait has reported them.
         if arguments.flag("detach") { try report(paused, session) }
         if check.changes.isEmpty, check.changes.leftOver.isEmpty, paused.isEmpty {
-            session.console.line("\(stack.name) is up to date")
+            session.console.line(deployed.unchangedSummary)
         }
     }
 

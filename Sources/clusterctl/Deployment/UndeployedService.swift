@@ -29,10 +29,16 @@ enum UndeployedService {
         let projectPaths = Set(stack.relativeSources.keys)
         // The other services decide where a path of the project is.
         let files = try await ProjectFiles(in: &stack, ProjectFiles.Choice(arguments, session), session)
+        session.console.warn(of: stack.omissionWarnings)
         let sources = stack.buildSources(of: key)
         stack.services.removeAll { !sources.contains($0.key) }
         let state = try await StackState.load(session.engine)
-        _ = try await StackBuilds.run(stack, state, all: arguments.flag("build"), session)
+        let built = try await StackBuilds.run(stack, state, all: arguments.flag("build"), session)
+        if let build = service.build, built.isDisjoint(with: build.names) {
+            session.console.warn(of: [
+                "\(build.image) was built earlier, perhaps from other sources. --build builds it again"
+            ])
+        }
         stack.services.removeAll { $0.key != key }
         // Other services of its profile may have secrets and configs of their own.
         let container = stack.services[0].spec.taskTemplate.containerSpec

@@ -194,9 +194,11 @@ import Testing
         #expect(first.output.hasPrefix("+ image web:1  built from /source\n"), "\(first)")
         daemon.state.withLock { $0.images["web:1"] = .object(["Id": .string("sha256:01")]) }
         #expect(await daemon.run("stack", "deploy", "-c", file, "--detach", "shop").status == 0)
-        #expect(
-            await daemon.run("stack", "plan", "-c", file, "shop").output
-                == "  image web:1 exists. 'stack deploy --build' builds it again\nshop is up to date\n")
+        for command in ["plan", "deploy"] {
+            let again = await daemon.run("stack", command, "-c", file, "shop")
+            #expect(again.output == "shop is unchanged, but 1 change is not applied\n", "\(again)")
+            #expect(again.error.contains("cannot be read") && again.error.contains("stack deploy --build shop"))
+        }
     }
 
     @Test(arguments: [

@@ -18,6 +18,8 @@ extension Stack {
         rollsBack = try Self.rollsBack(settings["x-martlet"]?["failure_action"])
         var own = SettingTaker(settings["x-martlet"], "x-martlet", at: settings.place)
         savesData = try own.flag("save_data")
+        updatedPaths = own.texts("update_files")
+        projectDirectory = project.folder
         ignoresUnsupported = try own.flag("ignore_unsupported") ?? false
         var sources = sources
         sources.variable = { [outer = sources.variable] in outer($0) ?? project.variables[$0] }

@@ -40,6 +40,11 @@ public struct Stack: Codable, Sendable {
     public var omissions: [Omission] = []
     /// The bind mounts that the files name by relative paths, by their absolute ones.
     public internal(set) var relativeSources: [String: ProjectPath] = [:]
+    /// The directory of the project on the machine that has read the files.
+    public internal(set) var projectDirectory = ""
+    /// The relative paths whose volumes get the project's changes, as `x-martlet.update_files` or the command line
+    /// names them.
+    public var updatedPaths: [String] = []
     /// Whether a release that fails is rolled back as a whole.
     public var rollsBack = false
     /// True if a release that changes an image first backs up the data that has no snapshots.

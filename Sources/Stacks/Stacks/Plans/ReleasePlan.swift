@@ -10,6 +10,8 @@ package struct ReleasePlan: Codable, Sendable {
     /// See `ReleaseSpec.hazards`.
     var hazards: [String] = []
     var warnings: [PlanMessage] = []
+    /// The user's changes that it leaves out, which are also among the warnings. Nil if there are none.
+    var omissions: [String]?
     var changes: [PlannedObject] = []
     /// The body of the request that deploys it. Nil after an error, and for a rollback.
     var release: ReleaseSpec?
@@ -40,6 +42,7 @@ package struct ReleasePlan: Codable, Sendable {
         warnings += spec.stack.notices.map { PlanMessage(placed: $0.description) }
         dropBuilds(from: &spec.stack)
         try checkRights(spec)
+        spec.stack.keepRecords(of: ((try? await engine.services(inStack: name)) ?? []).map(\.spec))
         let continuation = try await engine.continuation(of: spec)
         spec = continuation.release
         hazards = continuation.hazards
@@ -47,6 +50,9 @@ package struct ReleasePlan: Codable, Sendable {
         guard let changes = try await plan(spec, engine, changes: { try StackChanges(spec.stack, from: $0) }) else {
             return
         }
+        spec.stack.omissions += await OutdatedVolumes.omissions(of: spec.stack, engine)
+        warnings += spec.stack.omissionWarnings.map { PlanMessage($0) }
+        if !spec.stack.omissions.isEmpty { omissions = spec.stack.omissionWarnings }
         spec.note(changes, built: []) { _ in false }
         spec.compose = text.compose
         // Plans are not audited, so they show no logins. The leader adds them again when it gets the release.
@@ -124,6 +130,7 @@ package struct ReleasePlan: Codable, Sendable {
         case errors = "Errors"
         case hazards = "Hazards"
         case warnings = "Warnings"
+        case omissions = "Omissions"
         case changes = "Changes"
         case release = "Release"
     }

@@ -12,7 +12,7 @@ enum StackDeploy: Command {
             ProjectFiles.option, StackFileArguments.bundleOption, StackDeployment.unsupportedOption,
             .flag("prune", "Remove services that the files no longer have"),
             .flag("build", "Build all images that the files say how to build. Otherwise only those that are missing"),
-            Hazards.option,
+            ProjectFiles.updateOption, VolumeRenewal.option, Hazards.option,
             .flag("with-registry-auth", "Accepted for users of docker: your logins at registries are always used"),
             .value(
                 "resolve-image", "WHEN",
@@ -35,14 +35,27 @@ enum StackDeploy: Command {
     static func run(_ arguments: Arguments, in session: Session) async throws {
         let refreshesImages = try arguments.choice("resolve-image", of: ["changed", "always"]) == "always"
         try await StackFileArguments.withDefinition(arguments, session) { definition, files in
-            var release = definition.release(prunes: arguments.flag("prune"))
+            var release = try release(of: definition, arguments)
             release.timeoutNanoseconds = try arguments.nanoseconds("timeout")
             var deployment = StackDeployment(release, files: files, arguments)
             deployment.buildsAll = arguments.flag("build")
             deployment.buildsOnWorker = arguments.flag("bundle")
             if deployment.buildsOnWorker { deployment.logins = definition.logins }
             deployment.refreshesImages = refreshesImages
+            deployment.renewal = try await VolumeRenewal(arguments, session)
             try await deployment.run(in: session)
         }
+    }
+
+    /// The release with `--prune` and `--update-files`, which `stack plan` has too.
+    static func release(of definition: StackDefinition, _ arguments: Arguments) throws -> ReleaseSpec {
+        var release = definition.release(prunes: arguments.flag("prune"))
+        for path in arguments.values(ProjectFiles.updateOption.name) {
+            guard release.stack.relativeSources.values.contains(where: { $0.isNamed(by: path) }) else {
+                throw arguments.invalid(ProjectFiles.updateOption.name, path, "a relative path that a service mounts")
+            }
+            release.stack.updatedPaths.append(path)
+        }
+        return release
     }
 }

@@ -12,13 +12,16 @@ enum StackPlan: Command {
         options: StackFileArguments.options + [
             ProjectFiles.option, StackFileArguments.bundleOption, StackDeployment.unsupportedOption,
             .flag("prune", "Also remove services that the files no longer have"),
+            ProjectFiles.updateOption, VolumeRenewal.option,
         ],
         notes: ["Settings that a cluster does not support are listed with the service and the line of the file."])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
         try await StackFileArguments.withDefinition(arguments, session) {
-            try await StackDeployment($0.release(prunes: arguments.flag("prune")), files: $1, arguments).plan(
-                in: session)
+            var deployment = StackDeployment(try StackDeploy.release(of: $0, arguments), files: $1, arguments)
+            deployment.buildsOnWorker = arguments.flag("bundle")
+            deployment.renewal = try await VolumeRenewal(arguments, session)
+            try await deployment.plan(in: session)
         }
     }
 }

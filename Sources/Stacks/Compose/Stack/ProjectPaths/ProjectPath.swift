@@ -49,6 +49,12 @@ public struct ProjectPath: Sendable, Hashable, CustomStringConvertible {
         nodePath.split(byte: "/").suffix(parts.count).map(String.init) == parts
     }
 
+    /// Whether a user means it by this text, which may lack `./` or end with a slash.
+    public func isNamed(by text: String) -> Bool {
+        let words = { (path: String) in path.split(byte: "/").filter { $0 != "." }.map(String.init) }
+        return words(text) == words(text.hasPrefix(bytes: "/") ? absolute : description)
+    }
+
     /// Whether its name is that of a file. Compose makes a missing path a folder, which no container can use in place of a file.
     var looksLikeFile: Bool {
         let endings: Set<Substring> = [

@@ -11,6 +11,16 @@ extension Stack {
         }
     }
 
+    /// Whether a database server keeps its files in this volume.
+    public func hasDatabase(in volume: String) -> Bool {
+        services.contains { service in
+            let program = ServiceProgram(service.spec)
+            return (service.spec.taskTemplate.containerSpec?.mounts ?? []).contains {
+                $0.volumeName == volume && $0.readOnly != true && program.keepsDatabase(at: $0.target)
+            }
+        }
+    }
+
     /// Changes each mount of each service.
     public mutating func changeMounts(_ change: (inout Mount) -> Void) {
         for index in services.indices {

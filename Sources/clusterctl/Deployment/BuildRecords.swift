@@ -1,0 +1,64 @@
+import APIClient
+import Compose
+import Model
+import Platform
+
+/// Compares the sources of a stack's builds with those that its images were built from, which `Stack.sourcesLabel`
+/// records.
+///
+/// The record is a label of the service and not of the image. So it replaces no task, returns with a rollback, and
+/// every manager has it.
+struct BuildRecords {
+    private let stack: Stack
+    /// The fingerprints of the current sources, by the services' names in the files.
+    private var current: [String: Result<String, any Error>] = [:]
+
+    /// Reads the sources. Call it before the builds, so that a file which changes meanwhile counts as changed
+    /// afterwards.
+    ///
+    /// - Parameter stack: with the records of its running services.
+    init(of stack: Stack) {
+        self.stack = stack
+        var read: [(build: StackBuild, result: Result<String, any Error>)] = []
+        for (key, build) in stack.orderedBuilds {
+            let result =
+                read.first { $0.build == build }?.result
+                ?? Result { try BuildSources(build).fingerprint(among: records(of: build)) }
+            read.append((build, result))
+            current[key] = result
+        }
+    }
+
+    /// Labels the services whose images were built.
+    ///
+    /// - Parameter built: the names of those images.
+    func record(_ built: Set<String>, in stack: inout Stack) {
+        for (index, service) in stack.services.enumerated() where service.spec.namesImage(among: built) {
+            stack.services[index].spec.labels?[Stack.sourcesLabel] = try? current[service.key]?.get()
+        }
+    }
+
+    /// The builds whose images are not known to be from the current sources, apart from those that are built.
+    func outdated(besides built: Set<String>) -> [(build: StackBuild, omission: Omission)] {
+        let builds = stack.orderedBuilds.filter { built.isDisjoint(with: $0.build.names) }
+        return builds.compactMap { key, build in
+            let known = records(of: build)
+            let change: String
+            switch current[key] {
+            case .success(let fingerprint) where known.contains(fingerprint): return nil
+            case .success where !known.isEmpty: change = "the sources of the image \(build.image) have changed"
+            case .failure(let error):
+                change = "the sources of the image \(build.image) may have changed, and cannot be read (\(error))"
+            default: change = "the image \(build.image) was built earlier, perhaps from other sources"
+            }
+            return (build, Omission(change, remedy: "Run 'clusterctl stack deploy --build \(stack.name)'"))
+        }
+    }
+
+    /// Several services may use one image. Those that run an older build of it are found by `StackBuilds.leftBehind`.
+    private func records(of build: StackBuild) -> [String] {
+        stack.services.filter { $0.spec.namesImage(among: Set(build.names)) }.compactMap {
+            $0.spec.labels?[Stack.sourcesLabel]
+        }
+    }
+}
