@@ -15,7 +15,10 @@ enum TaskReaper {
         let unwanted = tasks.filter { task in
             let desired = service == nil ? .remove : task.desiredState
             let isOver = task.status.state.isTerminal || service == nil && isLost(task, draft)
-            return desired == .remove && isOver || desired > .running && task.status.state < .assigned
+            // The containers of a stopped service stay until it starts again, because they have its logs.
+            let hasLog =
+                service?.spec.isStopped == true && task.status.containerStatus != nil && task.status.state != .orphaned
+            return desired == .remove && isOver && !hasLog || desired > .running && task.status.state < .assigned
         }
         delete(unwanted, &draft)
         guard let service else { return }

@@ -45,6 +45,24 @@ import Testing
         #expect(world.running("web").map(\.slot) == [2])
     }
 
+    @Test func theTasksOfAStoppedServiceStayForTheirLogsUntilItStarts() throws {
+        var world = try World(seed: 1, nodes: 1)
+        try world.add("web") { $0.taskTemplate.restartPolicy = RestartPolicy(condition: RestartPolicy.Condition.none) }
+        try world.settle()
+        let first = try #require(world.running("web").first)
+        try world.updateService("web") { $0.isStopped = true }
+        try world.reconcile()
+        try world.change(ClusterTask.self, first.id) {
+            $0.status.state = .shutdown
+            $0.status.containerStatus = .init(containerID: "c1")
+        }
+        try world.settle()
+        #expect(world.snapshot.get(ClusterTask.self, first.id)?.status.state == .shutdown)
+        try world.updateService("web") { $0.isStopped = false }
+        try world.settle()
+        #expect(world.running("web").count == 1 && !world.snapshot.has(ClusterTask.self, first.id))
+    }
+
     @Test func aStoppedServiceKeepsOnlyItsFinishedTasks() async throws {
         let snapshot = try await plan(
             label: (LifetimeLabel.stopped, "true"),

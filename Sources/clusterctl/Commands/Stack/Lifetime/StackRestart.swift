@@ -8,7 +8,7 @@ enum StackRestart: Command {
     static let syntax = Syntax(
         path: ["stack", "restart"],
         summary: "Replace the tasks of a stack, following the update policy of each service",
-        positionals: StackServiceEdit.positionals, options: ConvergenceWait.options,
+        positionals: StackServiceEdit.positionals, options: [VolumeRenewal.option] + ConvergenceWait.options,
         notes: [
             "Jobs, stopped services and services that are not restarted when they end are left alone. Use 'clusterctl stack start' for stopped ones.",
             "A completed service without 'restart' runs again only if you name it.",
@@ -21,11 +21,13 @@ enum StackRestart: Command {
             arguments.positionals.count > 1 ? [] : try await completed(in: arguments.positionals[0], session)
         arguments.positionals += try await dependents(
             of: arguments.positionals.dropFirst(), in: arguments.positionals[0], session)
+        let renewal = try await VolumeRenewal(arguments, session)
         let ids = try await StackServiceEdit.run(arguments, session, verb: "restarted") { spec in
             let runsOnce =
                 spec.isJob || spec.group?.role == .before || completed.contains(spec.name ?? "")
                 || spec.taskTemplate.restartPolicy?.condition == RestartPolicy.Condition.none
             if !runsOnce, !spec.isStopped { spec.taskTemplate.forceUpdate = (spec.taskTemplate.forceUpdate ?? 0) &+ 1 }
+            if !runsOnce { renewal?.apply(to: &spec) }
         }
         try await ConvergenceWait.run(ids, of: arguments.positionals[0], arguments, in: session)
     }
