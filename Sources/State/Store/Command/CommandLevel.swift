@@ -107,6 +107,8 @@ public enum CommandLevel {
     public static let pinsAndUndo = 16
     /// `TaskData.guardsFirstStart` and `StackRelease.healthyDependencies`.
     public static let firstStarts = 16
+    /// `VolumeSeed.updates`.
+    public static let seedUpdates = 16
     /// `RejoinGrant`.
     public static let rejoinGrants = 16
     /// `DumpLoad`.
