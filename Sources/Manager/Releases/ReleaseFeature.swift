@@ -35,6 +35,7 @@ package struct ReleaseFeature: LeaderFeature {
         StackUpgradeRoutes.register(in: &leader)
         StackRestoreRoutes.register(in: &leader)
         OwnerRoutes.register(in: &leader)
+        NetworkGrants.register(in: &leader)
         GitRelayRoutes.register(in: &leader)
         AppRoutes.register(in: &leader)
         BuilderRoutes.register(in: &leader)

@@ -65,7 +65,10 @@ enum Advice {
         case .noSuchNetwork:
             return Failure(
                 message,
-                hint: "Run 'clusterctl network ls' to list networks, or 'clusterctl network create NAME' to create one."
+                hint:
+                    "Run 'clusterctl network ls' to list networks, or 'clusterctl network create NAME' to create one. "
+                    + "A network that you may not read needs an administrator's "
+                    + "'clusterctl stack configure STACK --network NAME'."
             )
         case .noSuchService, .noSuchNode, .noSuchTask, .noSuchSecret, .noSuchConfig, .noSuchToken:
             let kind = error.reason?.missing ?? ""

@@ -60,7 +60,7 @@ struct NetworkRoutes: Sendable {
         let filters = try QueryFilters(request, known: ["id", "name", "driver", "scope", "label", "type", "dangling"])
         let (names, isDangling) = (filters.patterns("name"), try filters.truth("dangling"))
         let view = try api.view(for: request)
-        return view.all(Network.self).filter { network in
+        return (view.all(Network.self) + view.grantedNetworks).filter { network in
             filters.allowID(network.id) && (names?.contains { $0.matches(network.networkName) } ?? true)
                 && filters.allow("driver") { network.driver == $0 }
                 && filters.allow("scope") { network.scope == $0 }

@@ -38,7 +38,10 @@ package struct ServiceReach: Sendable {
                 }
                 continue
             }
-            guard known.contains(network.id) || view.shows(network) else {
+            if view.shows(network) { continue }
+            if view.mayAttach(spec, toGranted: network) {
+                if !isStored { try view.checkNames(of: spec, after: former, onGranted: network) }
+            } else if !known.contains(network.id) {
                 throw Refusal(.notFound, "network \(config.target) not found", reason: .noSuchNetwork)
             }
         }
