@@ -8,7 +8,7 @@ enum Hazards {
     static let mark = "!! "
     static let option = Syntax.Option.flag(
         "yes", short: "y",
-        "Do not ask if a route loses its protection, a port opens beside one, data gets an older version, or a database gets "
+        "Do not ask if a route's protection gets weaker, a port opens beside one, data gets an older version, or a database gets "
             + "a second server")
     /// The option of the commands that change one service.
     static let serviceOption = Syntax.Option.flag("yes", short: "y", "Do not ask if a database gets a second server")

@@ -118,6 +118,21 @@ import Testing
                 == ["pr-api", "pr", "pr"].map { ["MARTLET_URL=https://\($0).apps.test"] })
     }
 
+    @Test(arguments: [nil, "10.0.0.0/8"])
+    func previewGetsTheLoginOfItsStackUnlessPreviewsHaveAProtection(allow: String?) throws {
+        let files = ["index.html": ""]
+        var parent = try project(files).stack.services[0].spec
+        parent.labels?["martlet.route.login"] = "true"
+        let preview = try project(files, isPreview: true) {
+            $0.parentServices = [parent]
+            $0.stack.previewOptions = .init()
+            $0.stack.previewOptions?.allow = allow
+        }
+        let labels = preview.stack.services[0].spec.labels
+        #expect(
+            labels?["martlet.route.login"] == (allow == nil ? "true" : nil) && labels?["martlet.route.allow"] == allow)
+    }
+
     @Test func previewServesTraefiksRoutersUnlessItWouldLoseTheirProtection() throws {
         let text = """
             services:

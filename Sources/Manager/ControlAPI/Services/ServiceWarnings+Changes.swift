@@ -34,7 +34,7 @@ extension ServiceWarnings {
     ) -> [String] {
         let spec = service.spec
         let protections = RouteProtections(of: [former?.spec].compactMap(\.self), readsTraefikLabels: false)
-        let routes = isWhole ? protections.hazards(in: spec) : []
+        let routes = isWhole ? protections.hazards(in: [spec]) : []
         guard isWhole || spec.isGlobal, SeparateDatabases.areIn(spec) else { return routes }
         let nodes = { (service: Service) in snapshot.all(Node.self) { $0.isActive && service.fits(on: $0) }.count }
         // The servers of a global service become more when its constraints admit more nodes.

@@ -7,13 +7,6 @@ extension Stack {
     /// The most replicas of a service in a preview.
     public static let previewReplicas: UInt64 = 3
 
-    /// Adds labels to all services, networks, secrets and configs that the stack creates. Volumes get those of their services.
-    public mutating func add(labels: [String: String]) {
-        for index in services.indices { services[index].spec.labels?.merge(labels) { $1 } }
-        for index in networks.indices where !networks[index].isExternal { networks[index].labels.merge(labels) { $1 } }
-        for index in files.indices where !files[index].isExternal { files[index].spec.labels?.merge(labels) { $1 } }
-    }
-
     /// Gives a stack without routes one to its web service: that named `web`, or else the only one that publishes a port.
     public mutating func addRoute(on host: String) {
         let labels = services.flatMap { [$0.spec.labels, $0.spec.taskTemplate.containerSpec?.labels] }.flatMap {
@@ -40,14 +33,15 @@ extension Stack {
     /// - Parameters:
     ///   - host: its main host; nil leaves out all routes.
     ///   - options: those of the stack that it belongs to.
+    ///   - parent: the running services of that stack. The preview gets their protections, unless `options` has one.
     ///   - hasData: whether it gets a copy of that stack's data. It then has no way out and no schedules.
     /// - Throws: `ComposeError` for a setting that cannot be separated.
     public mutating func isolate(
         on host: String?, _ proxy: ProxySettings, _ options: StackSettings.PreviewOptions = .init(),
-        hasData: Bool = false
+        parent: [ServiceSpec] = [], hasData: Bool = false
     ) throws(ComposeError) {
         if hasData { removeScheduledJobs() }
-        let closed = convertTraefikRoutes(proxy)
+        var closed = convertTraefikRoutes(proxy)
         if let host { addRoute(on: host) }
         let external = Set(files.filter(\.isExternal).map(\.spec.name)).subtracting(hasData ? options.shared : [])
         networks = networks.filter { !NetworkAttachmentConfig.predefined.contains($0.name) }.map { network in
@@ -81,6 +75,9 @@ extension Stack {
             limitReplicas(of: &service)
             separate(&service, from: external, images: images, hasData: hasData)
             services[index] = service
+        }
+        if host != nil, options.allow == nil, options.auth == nil {
+            inheritProtections(of: parent, proxy, closing: &closed)
         }
         moveRoutes(to: host, except: closed, proxy.listeners)
         protectRoutes(options)

@@ -88,6 +88,25 @@ extension Stack {
         }
     }
 
+    /// Gives the routes the protections that they have in the stack itself, which may come from its override or a change by hand.
+    ///
+    /// - Parameter closed: gets the hosts that cannot have them.
+    mutating func inheritProtections(
+        of parent: [ServiceSpec], _ proxy: ProxySettings, closing closed: inout Set<String>
+    ) {
+        var specs = services.map(\.spec)
+        let protections = RouteProtections(of: parent, readsTraefikLabels: proxy.readsTraefikLabels == true)
+        for host in protections.pass(toPreview: &specs).sorted() where closed.insert(host).inserted {
+            notices.append(
+                Notice(
+                    "a preview does not serve \(host), because it cannot have the protection of its stack. "
+                        + "Give previews their own with 'clusterctl stack configure \(parent.first?.stack ?? "")' and "
+                        + "--preview-auth or --preview-allow",
+                    at: nil))
+        }
+        for (index, spec) in specs.enumerated() { services[index].spec = spec }
+    }
+
     /// Gives all routes the protection that the owner of the stack has chosen, in place of that in the branch.
     mutating func protectRoutes(_ options: StackSettings.PreviewOptions) {
         for index in services.indices {

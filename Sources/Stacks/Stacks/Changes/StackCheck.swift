@@ -2,6 +2,7 @@ package import APIClient
 package import Compose
 import HTTP
 package import Model
+import RouteLabels
 
 /// Has the managers try the changes of a stack on a copy of their state, before anything changes.
 package struct StackCheck {
@@ -70,8 +71,13 @@ package struct StackCheck {
         for (name, plan) in single where !built.contains(PinnedImage(plan.image ?? "").familiarName) {
             if let warning = plan.imageWarning { plans[name]?.warnings.append(warning) }
         }
-        // Every plan of a release begins with these.
-        let hazards = Set(release.hazards(over: state.services(of: stack.name), readsTraefikLabels: false))
+        // Every plan of a release begins with its hazards. Those of a single service miss the routes that another one takes over.
+        let ofServices = changes.services.flatMap {
+            RouteProtections(of: [$0.existing?.spec].compactMap(\.self), readsTraefikLabels: false).hazards(in: [
+                $0.spec
+            ])
+        }
+        let hazards = Set(release.hazards(over: state.services(of: stack.name), readsTraefikLabels: false) + ofServices)
         for name in plans.keys { plans[name]?.warnings.removeAll(where: hazards.contains) }
         return plans
     }

@@ -83,7 +83,8 @@ package struct PushedProject {
         let preview = settings.stack.preview
         if let preview {
             try definition.stack.isolate(
-                on: host, settings.proxy, settings.stack.previewOptions ?? .init(), hasData: preview.hasData == true)
+                on: host, settings.proxy, settings.stack.previewOptions ?? .init(), parent: settings.parentServices,
+                hasData: preview.hasData == true)
         }
         definition.complete(host: preview == nil ? host : nil, labels: settings.stack.labels)
         definition.stack.rollsBack = true

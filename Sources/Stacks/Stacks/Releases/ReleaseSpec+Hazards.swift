@@ -5,27 +5,32 @@ import Platform
 import RouteLabels
 
 extension ReleaseSpec {
-    /// The effects that stand first in every plan, and need a user's agreement: a route loses its protection, a port opens beside one,
+    /// The effects that stand first in every plan, and need a user's agreement: a route's protection gets weaker, a port opens beside one,
     /// a service with data gets an older version, or a database gets a second server.
     ///
     /// - Parameters:
     ///   - present: the services that the stack has now.
     ///   - returnsData: for a rollback, whether the data returns too; nil for other releases.
     package func hazards(over present: [Service], readsTraefikLabels: Bool, returnsData: Bool? = nil) -> [String] {
-        let protections = RouteProtections(of: present.map(\.spec), readsTraefikLabels: readsTraefikLabels)
-        let byName = present.byName
-        return stack.services.filter { !spared.contains($0.name) }.flatMap { service in
+        let written = stack.services.filter { !spared.contains($0.name) }
+        let specs = written.map { service in
             var spec = service.spec
             spec.endpointSpec?.ports = (service.spec.endpointSpec?.ports ?? []) + service.portRanges.map(\.port)
+            return spec
+        }
+        let protections = RouteProtections(running: present, readsTraefikLabels: readsTraefikLabels)
+        let byName = present.byName
+        let others = written.flatMap { service in
             let older =
                 returnsData == true
                 ? nil
                 : byName[service.name].flatMap {
                     olderImage(of: service, than: $0.spec, isRollback: returnsData != nil)
                 }
-            let servers = secondServer(of: spec, after: byName[service.name]?.spec)
-            return (protections.hazards(in: spec) + [older, servers].compactMap(\.self)).map(Terminal.harmless)
+            let servers = secondServer(of: service.spec, after: byName[service.name]?.spec)
+            return [older, servers].compactMap(\.self)
         }
+        return (protections.hazards(in: specs + untouched(among: present)) + others).map(Terminal.harmless)
     }
 
     /// A service keeps its number of replicas while that in the files stays the same.

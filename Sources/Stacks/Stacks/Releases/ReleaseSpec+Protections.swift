@@ -1,0 +1,101 @@
+import APIClient
+import Compose
+package import Model
+import Platform
+import RouteLabels
+
+/// The protections of routes that a release has, beyond those of its definition.
+extension ReleaseSpec {
+    /// Keeps the stricter protections that nobody has taken out of the definition. A weaker one stays only if the release
+    /// `keepsChanges`.
+    ///
+    /// - Parameter former: the definition in force. Without one, the files are all that counts.
+    package mutating func keepProtections(of present: [Service], since former: ReleaseSpec?) {
+        if keepsChanges != true { restoreDefinedProtections(beside: present) }
+        if let former { keepStricterProtections(of: present, since: former) }
+    }
+
+    /// Keeps all protections that are stricter than those of the release to which a rollback returns.
+    ///
+    /// - Parameters:
+    ///   - isAutomatic: whether the rollback follows a failure. It then opens no port beside a protected route.
+    ///   - failed: the release that has failed. An edit is undone exactly, with the protections that it has added.
+    package mutating func keepAllProtections(
+        of present: [Service], isAutomatic: Bool, undoing failed: ReleaseSpec? = nil
+    ) {
+        if let failed, failed.keepsChanges == true { return keepStricterProtections(of: present, since: failed) }
+        restoreDefinedProtections(beside: present)
+        let running = RouteProtections(running: present)
+        changeServices(beside: present) { specs, others in
+            running.keep(in: &specs, beside: others)
+            for index in specs.indices where isAutomatic { running.closeNewPorts(of: &specs[index]) }
+        }
+    }
+
+    /// A sentence for each protection that it keeps, although its definition has a weaker one. An edit keeps all changes by hand, and
+    /// names none.
+    package var keptProtections: [String] {
+        guard defined != nil, keepsChanges != true else { return [] }
+        return RouteProtections(of: stack.services.map(\.spec)).differences(from: definedProtections).map(
+            Terminal.harmless)
+    }
+
+    /// The running services in which a failed release has weakened a protection of this one, with that protection restored.
+    ///
+    /// Only labels of the services differ, so no task is replaced.
+    package func closingRoutes(openedBy failed: ReleaseSpec, in present: [Service]) -> [Service] {
+        var specs = present.map(\.spec)
+        definedProtections.restore(in: &specs, changedBy: failed.definedProtections)
+        return zip(present, specs).filter { $0.spec != $1 }.map { service, spec in
+            // Traefik's labels of a service replace those of its containers.
+            let former = service.spec.taskTemplate.containerSpec?.labels
+            let moved = (spec.taskTemplate.containerSpec?.labels ?? [:]).filter { former?[$0.key] != $0.value }
+            var closed = service
+            closed.spec.labels = (spec.labels ?? [:]).merging(moved) { $1 }
+            return closed
+        }
+    }
+
+    /// The running services that the release neither changes nor removes.
+    func untouched(among present: [Service]) -> [ServiceSpec] {
+        let written = Set(stack.services.map(\.name))
+        return present.filter { spared.contains($0.name ?? "") || !prunes && !written.contains($0.name ?? "") }.map(
+            \.spec)
+    }
+
+    private var definedProtections: RouteProtections {
+        RouteProtections(of: stack.services.map { defined?[$0.name] ?? $0.spec })
+    }
+
+    /// An earlier clusterctl keeps weaker protections, and a rollback may return to an edit that has kept one.
+    private mutating func restoreDefinedProtections(beside present: [Service]) {
+        guard defined != nil else { return }
+        let protections = definedProtections
+        changeServices(beside: present) { protections.restore(in: &$0, beside: $1) }
+    }
+
+    private mutating func keepStricterProtections(of present: [Service], since former: ReleaseSpec) {
+        let (running, definitions) = (
+            RouteProtections(running: present), (former.definedProtections, definedProtections)
+        )
+        changeServices(beside: present) { running.keep(in: &$0, beside: $1, definitions: definitions) }
+    }
+
+    private mutating func changeServices(
+        beside present: [Service], _ change: (_ written: inout [ServiceSpec], _ untouched: [ServiceSpec]) -> Void
+    ) {
+        var specs = stack.services.filter { !spared.contains($0.name) }.map(\.spec)
+        let before = specs
+        change(&specs, untouched(among: present))
+        for (spec, former) in zip(specs, before) where spec != former { replace(spec) }
+    }
+}
+
+extension RouteProtections {
+    /// The proxy gives a route that two services have to the younger one.
+    init(running services: [Service], readsTraefikLabels: Bool = true) {
+        self.init(
+            of: services.sorted { ($0.createdAt, $0.id) > ($1.createdAt, $1.id) }.map(\.spec),
+            readsTraefikLabels: readsTraefikLabels)
+    }
+}

@@ -1,0 +1,106 @@
+package import Model
+import Platform
+
+/// Gives protections to the routes of other services.
+extension RouteProtections {
+    /// Keeps these protections where they are stricter than those of the services. Labels that cannot be compared stay as they are.
+    ///
+    /// - Parameters:
+    ///   - others: the services of the stack that stay as they are.
+    ///   - definitions: the stack's definition before and after the change. Where they differ, somebody has edited a protection, and
+    ///     the edit counts. Nil for a rollback, which edits nothing.
+    package func keep(
+        in specs: inout [ServiceSpec], beside others: [ServiceSpec] = [],
+        definitions: (former: RouteProtections, new: RouteProtections)? = nil
+    ) {
+        closeGaps(in: &specs, beside: others, onlyIfStricter: true, base: definitions?.former) { gap in
+            // It may be a mistake that keeps the router from being served.
+            guard gap.kind != .middleware || gap.weaker.protection().isOpen else { return false }
+            return definitions.map { $0.former.agrees(with: $0.new, about: gap) } ?? true
+        }
+    }
+
+    /// Gives the services these protections wherever their own are weaker.
+    ///
+    /// - Parameter cause: a definition that has replaced this one. Only the protections that it has changed are then restored.
+    package func restore(
+        in specs: inout [ServiceSpec], beside others: [ServiceSpec] = [], changedBy cause: RouteProtections? = nil
+    ) {
+        closeGaps(in: &specs, beside: others, onlyIfStricter: false) { gap in
+            cause.map { !agrees(with: $0, about: gap) } ?? true
+        }
+    }
+
+    /// Gives the services of a preview the protections of their stack. They still have the hosts of their branch.
+    ///
+    /// - Returns: the hosts that cannot have them, and must not be served.
+    package func pass(toPreview specs: inout [ServiceSpec]) -> Set<String> {
+        var stack = self
+        let own = RouteProtections(of: specs, readsTraefikLabels: false).routes
+        let served = routes.filter { $0.route.options.redirect == nil && $0.route.tcpPort == nil }
+        let isPrivate = served.allSatisfy { !$0.protection().isOpen }
+        var hosts = Set(served.map(\.route.host))
+        // A host that the stack lacks stands for one of the same service. A generated project has no other.
+        for new in own where new.route.tcpPort == nil && hosts.insert(new.route.host).inserted {
+            let related = served.filter { $0.serviceKey == new.serviceKey }
+            let model = related.first { $0.label == new.label } ?? related.first ?? (isPrivate ? served.first : nil)
+            stack.add(served.filter { $0.route.host == model?.route.host }.map { $0.moved(to: new.route.host) })
+        }
+        // The preview has its own copy of a secret, under another name.
+        let counts = { (gap: ProtectionGap) in gap.kind != .auth || gap.isLoss }
+        stack.closeGaps(in: &specs, beside: [], onlyIfStricter: false, where: counts)
+        let left = stack.gaps(in: RouteProtections(of: specs, readsTraefikLabels: false)).filter(counts)
+        return Set(left.filter { $0.place.tcpPort == nil }.map(\.weaker.route.host.text))
+    }
+
+    /// Whether two definitions give the requests of a gap the same protection.
+    private func agrees(with later: RouteProtections, about gap: ProtectionGap) -> Bool {
+        let open = RouteProtection(of: WebRoute(host: .any))
+        let former = serving(gap.origin)?.protection(at: gap.origin) ?? open
+        return former.isSame(as: later.serving(gap.place)?.protection(at: gap.place) ?? open, in: gap.kind)
+    }
+
+    /// - Parameters:
+    ///   - onlyIfStricter: whether a gap stays if closing it would admit a request that the service refuses.
+    ///   - base: see `ProtectionGap.closed`.
+    private func closeGaps(
+        in specs: inout [ServiceSpec], beside others: [ServiceSpec], onlyIfStricter: Bool,
+        base: RouteProtections? = nil,
+        where isWanted: (ProtectionGap) -> Bool
+    ) {
+        let later = RouteProtections(of: specs + others, readsTraefikLabels: settings.readsTraefikLabels == true)
+        for gap in gaps(in: later) where isWanted(gap) {
+            guard let index = specs.firstIndex(where: { $0.name == gap.weaker.spec.name }) else { continue }
+            // An earlier gap may have changed the service.
+            let before = later.only(specs[index])
+            guard let current = before.serving(gap.place), current.route.host == gap.place.host else { continue }
+            let spec = gap.closed(in: current, base: base?.serving(gap.origin)?.spec)
+            let after = later.only(spec)
+            guard let closed = after.serving(gap.place),
+                !closed.protection(at: gap.place).isWeaker(than: gap.stricter.protection(at: gap.origin), in: gap.kind),
+                !onlyIfStricter || before.gaps(in: after).isEmpty
+            else { continue }
+            specs[index] = spec
+        }
+    }
+}
+
+extension ServiceSpec {
+    /// This earlier version of a service, with the stricter protections of the present one.
+    ///
+    /// - Parameter isAutomatic: whether no user has asked for the rollback. It then opens no port beside a protected route.
+    package func keepingProtections(of present: ServiceSpec, isAutomatic: Bool) -> ServiceSpec {
+        var specs = [self]
+        let protections = RouteProtections(of: [present])
+        protections.keep(in: &specs)
+        if isAutomatic { protections.closeNewPorts(of: &specs[0]) }
+        // An earlier version of a secret has passwords that were changed since.
+        for label in RouteLabels.lists(in: labels ?? [:]).map({ "\($0).auth" }) {
+            guard let own = labels?[label], let current = present.labels?[label],
+                RouteProtection.baseName(ofSecret: own) == RouteProtection.baseName(ofSecret: current)
+            else { continue }
+            specs[0].labels?[label] = current
+        }
+        return specs[0]
+    }
+}
