@@ -40,6 +40,7 @@ struct CommitDeployment {
                 settings.override = nil
                 settings.stack.logins = parent.logins
                 settings.stack.previewOptions = parent.previewOptions
+                settings.parentServices = try await session.engine.services(inStack: preview.parent).map(\.spec)
                 try checkApproval(of: source, in: preview, parent)
                 if releases.current == nil { explainVariables(of: preview, parent) }
             }

@@ -131,7 +131,8 @@ struct StackDeployment {
 
     private func warn(of stack: Stack, _ changes: StackChanges, _ continuation: Continuation, _ session: Session) async
     {
-        session.console.warn(of: Notice.summary(of: stack.notices) + changes.warnings)
+        session.console.warn(
+            of: Notice.summary(of: stack.notices) + changes.warnings + continuation.release.keptProtections)
         session.console.warn(
             of: continuation.setBack.map {
                 "a change by hand is set back: \($0). 'clusterctl stack edit' keeps changes"

@@ -10,7 +10,8 @@ import { serviceProgress } from './progress.js';
 /** @typedef {import('./dialog.js').Action} Action */
 
 /** The warnings of RouteProtections.swift. */
-const HAZARD = /^the route \S+ loses its | without the \S+ of its route | database servers under one name\./;
+const HAZARD =
+  /^the route \S+ (loses its|gets a(nother| wider)) | without the \S+ of its route | database servers under one name\./;
 
 /** @param {Api.Service} service @returns {Action} */
 export const restart = (service) => ({

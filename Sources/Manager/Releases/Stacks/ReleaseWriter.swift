@@ -64,12 +64,13 @@ struct ReleaseWriter: Sendable {
         spec.changed = changes.services.map(\.service.name)
         lines += try await create(changes.files, of: spec)
         let images = keepsOwners ? await ImageClaims(api: api, view: try api.view(for: request)).ofRelease(spec) : []
-        let release = try await api.update { transaction in
+        let (release, grants) = try await api.update { transaction in
             let view = try AccessView(transaction.snapshot, for: request)
             try view.checkOwner(of: stack)
             try checkBasis(of: spec, isRollback: origin != nil, in: transaction.snapshot)
             if var record {
                 record.version = transaction.get(StackSettings.self, stack)?.version ?? ObjectVersion()
+                record.grantedNetworks = transaction.get(StackSettings.self, stack)?.grantedNetworks
                 try transaction.put(record)
             }
             if keepsOwners, record?.owner == nil {
@@ -79,8 +80,11 @@ struct ReleaseWriter: Sendable {
             let data =
                 try planData.map { .restore(try $0(transaction.snapshot)) }
                 ?? dataStep(of: spec, isRollback: origin != nil, in: transaction.snapshot)
-            return try transaction.add(spec, by: author, origin: origin, data: data)
+            let keepsGrants = api.proposer.reaches(level: CommandLevel.networkGrants)
+            let grants = keepsGrants ? try transaction.grantNetworks(of: spec, by: view) : []
+            return (try transaction.add(spec, by: author, origin: origin, data: data), grants)
         }
+        lines += grants.map { .init($0) }
         let warnings = (release.hazards ?? []) + warnings(about: release, spec)
         return try .json(
             ReleaseProgress(release, lines: warnings.map { .init($0, isWarning: true) } + lines), status: .created)

@@ -78,6 +78,7 @@ enum StackSettingsRoutes {
             answer.sharesDigests = Stack.sharesDigests(secretLabels: secrets.compactMap(\.spec.labels))
             answer.images = view.snapshot.all(ImageOwner.self) { $0.stack == stack }.map(\.id)
         }
+        answer.grantedNetworks = settings.grantedNetworks.map { _ in view.snapshot.grantedNetworkNames(of: stack) }
         let proxy = view.snapshot.proxySettings
         answer.listeners = proxy.listeners
         answer.readsTraefikLabels = proxy.readsTraefikLabels
@@ -93,6 +94,7 @@ enum StackSettingsRoutes {
         let view = try AccessView(transaction.snapshot, for: request)
         var given = sent
         given.owner = transaction.get(StackSettings.self, sent.id)?.owner
+        given.grantedNetworks = transaction.get(StackSettings.self, sent.id)?.grantedNetworks
         try view.checkOwner(of: given.id)
         if let parent = given.preview?.parent, !view.allows(.write, given),
             !transaction.snapshot.has(StackSettings.self, given.id)

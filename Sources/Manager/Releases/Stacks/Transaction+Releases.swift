@@ -69,7 +69,7 @@ extension Snapshot {
             let main = groups.main(of: service.id).flatMap { get(Service.self, $0) } ?? service
             if hasMoved(main, since: target, earlier) { rollback.keepSentFiles(of: service.spec) }
         }
-        rollback.keepAllProtections(of: present, isAutomatic: failed != nil)
+        rollback.keepAllProtections(of: present, isAutomatic: failed != nil, undoing: failed)
         return rollback
     }
 
@@ -217,6 +217,7 @@ extension Transaction {
                 ? "The stack stays stopped, because only a part of its data may be restored" : "Nothing was changed"
             release.failure = "\(failure)\n\(result). Run '\(release.dataRollbackCommand)' again."
         }
+        if state == .failed, let note = try closeRoutes(openedBy: release) { release.failure?.append("\n\(note)") }
         try put(release)
         if state != .replaced { try announce(release) }
         try DataRollbackStep.cancelHeld(by: release, in: &self)

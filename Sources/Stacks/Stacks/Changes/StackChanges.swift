@@ -90,7 +90,7 @@ package struct StackChanges {
     ) throws {
         let (objects, byName) = (ObjectNames(state), state.services.byName)
         for network in stack.networks {
-            try Self.at(stack.place(of: "network", network.name)) { try add(network, state) }
+            try Self.at(stack.place(of: "network", network.name)) { try add(network, of: stack.name, state) }
         }
         for file in stack.files {
             try Self.at(stack.place(of: file.kind.rawValue, file.spec.name)) { try add(file, objects) }
@@ -138,14 +138,18 @@ package struct StackChanges {
         }
     }
 
-    private mutating func add(_ network: StackNetwork, _ state: StackState) throws {
+    private mutating func add(_ network: StackNetwork, of stack: String, _ state: StackState) throws {
         // Each node has it.
         if network.isExternal, NetworkAttachmentConfig.predefined.contains(network.name) { return }
         guard let present = state.networks.first(where: { $0.networkName == network.name }) else {
             guard !network.isExternal else {
                 throw Failure(
-                    "the network \(network.name) does not exist, and the files mark it as external",
-                    hint: "Run 'clusterctl network create \(network.name)' to create it.")
+                    "the network \(network.name) is marked as external, but it does not exist or "
+                        + "you lack permission to read it",
+                    hint:
+                        "If it exists, ask an administrator to run "
+                        + "'clusterctl stack configure \(stack) --network \(network.name)'. "
+                        + "Otherwise run 'clusterctl network create \(network.name)' to create it.")
             }
             return networks.append(network)
         }

@@ -64,6 +64,9 @@ package struct StackDefinition: Sendable {
         var sources = sources
         sources.sharesDigests = settings?.sharesDigests == true
         stack = try Stack(name, of: project, from: sources)
+        if let record = settings?.stack {
+            stack.share(labels: (record.owner?.team?.labels ?? [:]).merging(record.labels) { $1 })
+        }
         variableNames = project.variableNames
         let text = given.text(with: stack.files)
         source = StackSource(

@@ -105,7 +105,7 @@ package struct ReleasePlan: Codable, Sendable {
             let found = try compare(state)
             let tasks = try await StackCheck(spec, found, from: state, engine).plans()
             changes = PlannedObject.list(found, prunes: spec.prunes, tasks: tasks)
-            warnings += found.warnings.map { PlanMessage($0) }
+            warnings += (found.warnings + spec.keptProtections).map { PlanMessage($0) }
             for service in found.services.map(\.service) {
                 warnings += (tasks[service.name]?.warnings ?? []).map {
                     PlanMessage("service \(service.key): \($0)", at: service.place)

@@ -2,7 +2,6 @@ import APIClient
 import Compose
 package import Model
 import Platform
-import RouteLabels
 
 /// What a release keeps of the stack that runs, although its definition does not have it.
 extension ReleaseSpec {
@@ -50,29 +49,6 @@ extension ReleaseSpec {
                 continue
             }
             replace(try own.applying(changesFrom: before, to: after))
-        }
-    }
-
-    /// Keeps the protections that nobody has taken out of the files.
-    package mutating func keepProtections(of present: [Service], since former: ReleaseSpec?) {
-        let running = RouteProtections(of: present.map(\.spec))
-        // Without a release, the files are all that has been deployed.
-        let defined = RouteProtections(of: former.map { Array($0.definedSpecs.values) } ?? present.map(\.spec))
-        for var spec in stack.services.map(\.spec) {
-            running.keep(in: &spec, defined: defined)
-            replace(spec)
-        }
-    }
-
-    /// Keeps all protections, because a rollback removes none.
-    ///
-    /// - Parameter isAutomatic: whether the rollback follows a failure. It then opens no port beside a protected route.
-    package mutating func keepAllProtections(of present: [Service], isAutomatic: Bool) {
-        let running = RouteProtections(of: present.map(\.spec))
-        for var spec in stack.services.map(\.spec) {
-            running.keep(in: &spec, defined: nil)
-            if isAutomatic { running.closeNewPorts(of: &spec) }
-            replace(spec)
         }
     }
 

@@ -56,6 +56,7 @@ package struct StackRollout {
     /// - Parameter prunesFirst: whether the services that the stack no longer has go before anything is written.
     /// - Returns: the IDs of the services to wait for. `prune` follows once they run.
     package mutating func run(prunesFirst: Bool = false) async throws -> [String] {
+        for note in release.keptProtections { report(.init(note, isWarning: true)) }
         var state = try await StackState.load(engine)
         var changes = try release.changes(from: state)
         let unfinished = changes.unfinished.compactMap(\.name)

@@ -20,6 +20,10 @@ package struct PushSettings: Codable, Sendable {
     package var editableServices: [String]?
     /// The repositories of the images that the stack owns.
     package var images: [String]?
+    /// The names of `StackSettings.grantedNetworks`.
+    package var grantedNetworks: [String]?
+    /// For a preview, the running services of its stack. The client adds them.
+    package var parentServices: [ServiceSpec] = []
     /// See `ProjectSources.sharesDigests`; nil from managers of an earlier version.
     package var sharesDigests: Bool?
 
@@ -46,6 +50,7 @@ package struct PushSettings: Codable, Sendable {
         case override = "Override"
         case editableServices = "EditableServices"
         case images = "Images"
+        case grantedNetworks = "GrantedNetworks"
         case sharesDigests = "SharesDigests"
     }
 }

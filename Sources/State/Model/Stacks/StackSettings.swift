@@ -125,6 +125,9 @@ public struct StackSettings: ClusterObject {
     public var claimant: String?
     /// Nil before the first deployment. The managers set it, and ignore it in requests.
     public var owner: Owner?
+    /// The IDs of the networks that its deployers may attach its services to without reading them; sorted. The managers set it, and
+    /// ignore it in requests. Needs `CommandLevel.networkGrants`.
+    public var grantedNetworks: [String]?
 
     public var name: String? { nil }
     /// The stack that this one belongs to, as its preview or its copy.
@@ -136,6 +139,8 @@ public struct StackSettings: ClusterObject {
         blank.version = version
         blank.updatedAt = updatedAt
         blank.owner = owner
+        // Before the first deployment, a grant keeps other teams from taking the name.
+        if owner != nil { blank.grantedNetworks = grantedNetworks }
         return self == blank
     }
 
@@ -170,5 +175,6 @@ public struct StackSettings: ClusterObject {
         case imageWebhookSecret = "ImageWebhookSecret"
         case claimant = "Claimant"
         case owner = "Owner"
+        case grantedNetworks = "GrantedNetworks"
     }
 }

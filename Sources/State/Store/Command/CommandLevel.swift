@@ -111,6 +111,8 @@ public enum CommandLevel {
     public static let dumpLoads = 16
     /// `LearnedUsage`, and automatic moves that follow the update order.
     public static let learnedUsage = 16
+    /// `StackSettings.grantedNetworks`.
+    public static let networkGrants = 16
     /// The level of managers that announce none.
     public static let first = 1
 }

@@ -61,7 +61,7 @@ enum StackRollback: Command {
             remarks = notes(on: release)
         }
         let check = try await StackCheck.passed(by: release, session.engine) { try release.changes(from: $0) }
-        session.console.warn(of: check.changes.warnings)
+        session.console.warn(of: check.changes.warnings + release.keptProtections)
         let hazards = await session.engine.hazards(
             of: release, over: check.state.services(of: stack), returnsData: arguments.flag("with-data"))
         guard !arguments.flag("plan") else {

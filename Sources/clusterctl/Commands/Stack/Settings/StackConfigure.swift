@@ -62,6 +62,10 @@ enum StackConfigure: Command {
             .repeated(
                 "image", "NAME", "Give the stack the images of this repository, so that its deployers may build them"),
             .repeated("image-rm", "NAME", "Share the images of this repository with all deployers again"),
+            .repeated(
+                "network", "NAME",
+                "Let the stack's deployers attach its services to this network, such as that of another stack"),
+            .repeated("network-rm", "NAME", "Revoke that permission. Services that are attached stay so"),
             .value("folder", "PATH", "Folder of the repository that has the project, or . for its top"),
             .repeated(
                 "login", "[USER@]SERVER",
@@ -124,6 +128,7 @@ enum StackConfigure: Command {
             settings.upstream = followed
         }
         try await setOwner(of: stack, arguments, session)
+        try await grantNetworks(to: stack, arguments, session)
         var shown = try await session.engine.settings(of: stack)
         let secrets = arguments.values("preview-share").filter { shown.stack.variables[$0] == nil }
         await warnOfUnknown(
@@ -149,6 +154,18 @@ enum StackConfigure: Command {
         let request = ImageOwner.Request(
             stack: stack, names: arguments.values("image"), removed: arguments.values("image-rm"))
         try await session.engine.call(.post, ["cluster", "images", "owners"], json: request)
+    }
+
+    private static func grantNetworks(to stack: String, _ arguments: Arguments, _ session: Session) async throws {
+        let path = ["cluster", "stacks", stack, "networks"]
+        for name in arguments.values("network") { try await session.engine.call(.post, path + [name]) }
+        for name in arguments.values("network-rm") {
+            let attached = try await session.engine.fetch([String].self, path + [name], method: .delete)
+            guard !attached.isEmpty else { continue }
+            session.console.warn(
+                "\(name) is still attached to \(attached.joined(separator: ", ")). Take it out of the files or "
+                    + "the override of \(stack), which its deployers cannot deploy until then")
+        }
     }
 
     /// They may be created later, so they are no error.
@@ -232,6 +249,7 @@ enum StackConfigure: Command {
         let rows: [(String, String?)] = [
             ("Owner", settings.owner?.description), ("Copy of", settings.owner?.original),
             ("Images", all.images?.isEmpty == false ? all.images?.joined(separator: ", ") : nil),
+            ("Granted networks", all.grantedNetworks?.joined(separator: ", ")),
             (
                 "Branch",
                 settings.branch
