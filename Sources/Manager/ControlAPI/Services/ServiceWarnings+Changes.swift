@@ -31,7 +31,7 @@ extension ServiceWarnings {
     /// The effects that need a user's agreement.
     private static func hazards(of spec: ServiceSpec, after former: ServiceSpec?) -> [String] {
         let protections = RouteProtections(of: [former].compactMap(\.self), readsTraefikLabels: false)
-        return protections.hazards(in: spec) + [SeparateDatabases.hazard(of: spec, after: former)].compactMap(\.self)
+        return protections.hazards(in: [spec]) + [SeparateDatabases.hazard(of: spec, after: former)].compactMap(\.self)
     }
 
     /// Why routers of Traefik's labels are not served, or served in another way.
