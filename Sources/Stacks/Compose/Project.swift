@@ -15,9 +15,15 @@ public struct Project: Sendable {
     public internal(set) var notices: [Notice]
     /// The names of the variables that its files ask for.
     public internal(set) var variableNames: Set<String>
+    /// Nil for a very large project.
+    public let inputs: ProjectInputs?
+    /// The IDs of the leaves that the override sets.
+    var overriddenLeaves: Set<String> = []
+    /// The names of the variables that the override asks for.
+    public internal(set) var overrideVariableNames: Set<String> = []
 
     /// Which files to read, and how.
-    public struct Request: Sendable {
+    public struct Request: Codable, Sendable, Equatable {
         /// Each is merged over those before it; `-` is standard input. If empty, those of `COMPOSE_FILE` or of the current folder.
         public var files: [String]
         /// The value of `${COMPOSE_PROJECT_NAME}`.
@@ -33,6 +39,14 @@ public struct Project: Sendable {
             self.files = files
             self.name = name
         }
+
+        enum CodingKeys: String, CodingKey {
+            case files = "Files"
+            case name = "Name"
+            case profiles = "Profiles"
+            case service = "Service"
+            case environmentFiles = "EnvironmentFiles"
+        }
     }
 
     /// - Throws: `ComposeError` that names the file and the line.
@@ -42,9 +56,21 @@ public struct Project: Sendable {
             sources.variable = { [outer = sources.variable] in $0 == "COMPOSE_PROJECT_NAME" ? name : outer($0) }
         }
         var asked: Set<String> = []
+        var inputs = ProjectInputs(folder: sources.folder, request: request)
         sources.variable = { [outer = sources.variable] name in
             asked.insert(name)
-            return outer(name)
+            inputs.variables[name] = outer(name)
+            return inputs.variables[name]
+        }
+        sources.read = { [outer = sources.read] path, limit in
+            let bytes = try outer(path, limit)
+            if let bytes { inputs.files[path] = Base64Bytes(bytes) } else { inputs.absentFiles.append(path) }
+            return bytes
+        }
+        sources.variablesInPlaceOf = { [outer = sources.variablesInPlaceOf] path in
+            let variables = outer(path)
+            if variables != nil { inputs.replacedFiles.append(path) }
+            return variables
         }
         let typed = Folders(project: sources.folder, home: sources.variable("HOME"))
         var loader = ProjectLoader(sources: sources)
@@ -73,6 +99,12 @@ public struct Project: Sendable {
         emptyFiles = loader.emptyFiles
         let objects = ["secrets", "configs"].flatMap { [settings] in settings[$0]?.fields?.entries ?? [] }
         variableNames = asked.union(objects.compactMap { $0.value["environment"]?.text })
+        // Such files often have passwords for other programs.
+        for (path, entries) in loader.variableFiles where inputs.files[path] != nil {
+            let lines = entries.filter { asked.contains($0.name) }.flatMap { $0.text + [UInt8(ascii: "\n")] }
+            inputs.files[path] = Base64Bytes(lines)
+        }
+        self.inputs = inputs.files.values.reduce(0) { $0 + $1.bytes.count } <= ProjectInputs.limit ? inputs : nil
         var seen: Set<Notice> = []
         notices = loader.notices.filter { seen.insert($0).inserted }
     }
@@ -80,14 +112,14 @@ public struct Project: Sendable {
     /// The project in one file, without variables and with absolute paths. It reads back as the same project.
     public var text: String { YAMLWriter.text(of: settings) }
 
-    /// The same, with the secrets and configs that it takes from files and variables as external ones. It reads back as a project
-    /// with the same services on any machine.
+    /// The project with the secrets and configs that it takes from files and variables as external ones. Its text reads back as a
+    /// project with the same services on any machine.
     ///
-    /// - Parameter files: the objects that these have become.
-    public func text(with files: [StackFile]) -> String {
-        var result = settings
+    /// - Parameter files: the objects that these have become. The first one that fits counts.
+    public func externalizing(_ files: [StackFile]) -> Project {
+        var result = self
         for file in files {
-            result.edit("\(file.kind.rawValue)s") { section in
+            result.settings.edit("\(file.kind.rawValue)s") { section in
                 for (key, entry) in section.fields?.entries ?? [] where entry["file"] ?? entry["environment"] != nil {
                     guard file.spec.labels?[Stack.fileLabel] == key || entry["name"]?.text == file.spec.name else {
                         continue
@@ -99,7 +131,7 @@ public struct Project: Sendable {
                 }
             }
         }
-        return YAMLWriter.text(of: result)
+        return result
     }
 
     /// The project's name in the files.

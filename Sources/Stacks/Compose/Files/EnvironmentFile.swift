@@ -10,6 +10,8 @@ struct EnvironmentFile {
         /// Nil if the line is a name alone: the value is then that of the environment.
         var value: String?
         var place: Place
+        /// The assignment as it is written; empty for a name alone.
+        var text: [UInt8] = []
     }
 
     /// Bytes of one file.
@@ -53,6 +55,7 @@ struct EnvironmentFile {
                 entries.append(Entry(name: name, value: nil, place: place))
                 continue
             }
+            let separator = position
             position += 1
             let value: String
             if isRaw {
@@ -62,7 +65,8 @@ struct EnvironmentFile {
                 value = isLiteral ? raw : try expand(raw, known: known, variable, at: place)
             }
             known[name] = value
-            entries.append(Entry(name: name, value: value, place: place))
+            let assignment = Array(name.utf8) + saved[separator..<min(position, saved.count)]
+            entries.append(Entry(name: name, value: value, place: place, text: assignment))
         }
         // Comments may have any encoding.
         let isDamaged = { (entry: Entry) in (entry.name + (entry.value ?? "")).unicodeScalars.contains("\u{FFFD}") }

@@ -132,6 +132,7 @@ extension ProjectLoader {
                 at: format.place)
         }
         try countFile()
+        variableFiles[path] = nil
         guard let bytes = try sources.find(path, limit: EnvironmentFile.limit, at: file.place) else {
             if file["required"]?.text == "false" { return [] }
             if let variables = sources.variablesInPlaceOf(path) {

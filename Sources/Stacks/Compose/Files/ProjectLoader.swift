@@ -27,6 +27,8 @@ struct ProjectLoader {
     var notices: [Notice] = []
     /// Compose files without any settings, as users are shown them.
     private(set) var emptyFiles: [String] = []
+    /// The entries of the files that only give values to variables, such as `.env`, by their paths.
+    var variableFiles: [String: [EnvironmentFile.Entry]] = [:]
     private var filesRead = 0
     private var size = 0
     private var interpolated = 0
@@ -62,6 +64,7 @@ struct ProjectLoader {
             let file = try EnvironmentFile(
                 bytes, file: sources.shown(path), earlier: result, variable: lookUp(in: scope))
             notices += file.notices
+            variableFiles[path] = file.entries
             for entry in file.entries where entry.value != nil { result[entry.name] = entry.value }
         }
         return result

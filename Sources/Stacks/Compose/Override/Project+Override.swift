@@ -1,3 +1,4 @@
+import Model
 import Platform
 import YAML
 
@@ -49,6 +50,7 @@ extension Project {
             if given["image"] != nil { replacements[name] = override.replacements[name] }
         }
         override.replacements = replacements
+        overriddenLeaves = Set(own.leaves().map(\.id))
         // New content would lose against the file or the variable of the source.
         for section in ["secrets", "configs"] {
             for (key, file) in own[section]?.fields?.entries ?? [] where file["content"] != nil {
@@ -61,7 +63,64 @@ extension Project {
         )
         .activated(merged, profiles: ["*"])
         notices += reader.notices
-        variableNames.formUnion(asked)
+        overrideVariableNames = asked
+    }
+
+    /// The secrets and configs from files and variables whose content the override has replaced. They are created although no service
+    /// uses them, so that an edit can return to them without the files.
+    ///
+    /// - Parameter result: this project with the override.
+    public func files(replacedIn result: Project, of stack: String, from sources: ProjectSources) -> [StackFile] {
+        var sources = sources
+        sources.variable = { [outer = sources.variable] in outer($0) ?? variables[$0] }
+        var files = StackFiles(names: StackNames(stack: stack), sources: sources, settings: settings)
+        for kind in [StackFile.Kind.secret, .config] {
+            for (key, entry) in settings["\(kind)s"]?.fields?.entries ?? [] {
+                guard entry["file"] ?? entry["environment"] != nil,
+                    result.settings["\(kind)s"]?[key]?["content"] != nil
+                else { continue }
+                // The override may have replaced it because its file is missing.
+                _ = try? files.file(kind, key, at: entry.place)
+            }
+        }
+        return files.used
+    }
+
+    /// Whether it names this object as an external secret or config.
+    public func refers(to file: StackFile) -> Bool {
+        settings["\(file.kind)s"]?.fields?.entries.contains { StackNames.external($1, $0) == file.spec.name } == true
+    }
+
+    /// The targets of the mounts with relative paths that the override has replaced or removed, by the names of the services.
+    ///
+    /// - Parameter result: this project with the override.
+    public func relativeMounts(replacedIn result: Project) -> [String: [String]] {
+        func targets(of service: Setting?) -> [String] {
+            (service?["volumes"]?.list ?? []).filter { $0["source"]?.wasRelative == true }
+                .compactMap { $0["target"]?.text }
+        }
+        var replaced: [String: [String]] = [:]
+        for (name, service) in settings["services"]?.fields?.entries ?? [] {
+            let kept = targets(of: result.settings["services"]?[name])
+            for target in targets(of: service) where !kept.contains(target) {
+                replaced[name, default: []].append(target)
+            }
+        }
+        return replaced
+    }
+
+    /// Empties an override if one of the project's files is its export. It would hide every change of that file.
+    public mutating func takeOver(_ override: inout StackOverride) {
+        guard !override.isEmpty, case let header = Array(override.exportHeader.utf8),
+            inputs?.files.values.contains(where: { $0.bytes.starts(with: header) }) == true
+        else { return }
+        // Only an override replaces a build by an image, and the file of a secret by its content.
+        let objects = ["secrets", "configs"].flatMap { settings[$0]?.fields?.entries ?? [] }.map(\.value)
+        guard !objects.contains(where: { $0["content"] != nil && $0["file"] ?? $0["environment"] != nil }),
+            !override.replacements.keys.contains(where: { settings["services"]?[$0]?["build"] != nil })
+        else { return }
+        override.edit("")
+        notices.append(Notice("the exported files take the place of the override", at: nil))
     }
 
     /// The entry of a service without what no longer applies; nil if nothing does.
@@ -92,7 +151,7 @@ extension Project {
             }
         }
         guard source == nil else { return service }
-        guard !override.isEdited else {
+        guard !override.editedServices.contains(name) else {
             throw ComposeError(
                 "the stack has no service \(name.prefix(80)). It has \(services.joined(separator: ", "))",
                 at: given.place)

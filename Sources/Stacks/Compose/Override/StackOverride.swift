@@ -1,7 +1,10 @@
 import Platform
 import YAML
 
-/// The changes that users have made to a stack's source: an ordinary Compose override file, which each release carries on.
+/// The changes that users have made to a stack's source, which each release carries on.
+///
+/// It has two parts that change independently: the user's override file, and the values that commands and the dashboard have set.
+/// These are a YAML document of their own at the end of `text`, so that clients and managers of version 0.5.0 apply and keep both.
 public struct StackOverride: Codable, Sendable, Equatable {
     /// An image that the override sets, and the source's image that it was chosen in place of.
     struct Replacement: Codable, Sendable, Equatable {
@@ -15,6 +18,33 @@ public struct StackOverride: Codable, Sendable, Equatable {
         }
     }
 
+    /// Digests of a setting of the override, and of the value that it hid when it was set.
+    struct Original: Codable, Sendable, Equatable {
+        let hidden: String
+        let value: String
+
+        enum CodingKeys: String, CodingKey {
+            case hidden = "Hidden"
+            case value = "Value"
+        }
+    }
+
+    /// A value that a command or the dashboard has set.
+    public struct CommandValue: Codable, Sendable, Equatable {
+        /// As the files name it.
+        public let service: String
+        /// The keys below the service, such as `environment` and `MODE`.
+        public let path: [String]
+        /// With its variables.
+        public let value: String
+
+        enum CodingKeys: String, CodingKey {
+            case service = "Service"
+            case path = "Path"
+            case value = "Value"
+        }
+    }
+
     /// The name of the file in messages.
     public static let file = "override"
     /// The most bytes of `text`.
@@ -22,13 +52,18 @@ public struct StackOverride: Codable, Sendable, Equatable {
     /// Begins the last document, which `set` writes. The user's own documents stay as they are, with their comments.
     private static let marker = "--- # Commands and the dashboard rewrite the rest of this file.\n"
 
+    /// Both parts.
     public internal(set) var text = ""
     /// Counts the edits. A deployment that has read an earlier one is refused.
     public private(set) var revision = 0
     /// The images that it sets, by the names of the services.
     var replacements: [String: Replacement] = [:]
-    /// Whether the user has just changed it, so that an entry without effect is an error. It is not stored.
+    /// By the IDs of the leaves; nil if an earlier version has written the override. Needs `CommandLevel.variableUse`.
+    var originals: [String: Original]?
+    /// Whether the user has just changed it. It is not stored, and neither is the next.
     private(set) var isEdited = false
+    /// The services that the user has just named. It is an error if one of them does not exist.
+    private(set) var editedServices: Set<String> = []
 
     public init() {}
 
@@ -37,8 +72,55 @@ public struct StackOverride: Codable, Sendable, Equatable {
         text.lines.allSatisfy { $0.words.first.map { $0.hasPrefix(bytes: "#") || $0 == "---" } ?? true }
     }
 
-    /// Replaces the text.
-    public mutating func edit(_ new: String) {
+    /// The user's override file.
+    public var fileText: String { (try? parts())?.own ?? text }
+
+    /// The values that commands and the dashboard have set. They take precedence over the file.
+    public var commandValues: [CommandValue] {
+        ((try? parts())?.written["services"]?.fields?.entries ?? []).flatMap { service, settings in
+            settings.leaves(as: .anything).filter { !$0.path.isEmpty && !$0.value.isNull }.map {
+                CommandValue(service: service, path: $0.path, value: $0.value.line)
+            }
+        }
+    }
+
+    /// The override with only the user's file.
+    public var withoutCommandValues: StackOverride {
+        var override = self
+        override.text = fileText
+        return override
+    }
+
+    /// Both parts as an ordinary Compose file. A deployment of that file takes the override's place.
+    public var exported: String { exportHeader + text.replacing(Self.marker, with: "---\n") }
+
+    var exportHeader: String {
+        "# Exported override \(Digest.mark(of: text)). Deploying this file removes that override from the cluster.\n"
+    }
+
+    /// Replaces the user's file, and keeps the values of commands. An empty file clears these too, and the whole `text` replaces them.
+    public mutating func edit(_ file: String) {
+        var new = file
+        if !commandValues.isEmpty, !file.lines.allSatisfy(\.words.isEmpty), file.cut(bytes: Self.marker).after == nil {
+            new += (file.hasSuffix("\n") ? "" : "\n") + Self.marker + (text.cut(bytes: Self.marker).after ?? "")
+        }
+        guard new != text else { return }
+        for node in (try? Self.documents(in: file)) ?? [] {
+            editedServices.formUnion(Setting(unread: node, in: Self.file)["services"]?.fields?.keys ?? [])
+        }
+        replace(by: new)
+    }
+
+    /// Whether it is an edit by a client of version 0.5.0, which replaces the values of commands together with the file.
+    public func dropsCommandValues(of former: StackOverride) -> Bool {
+        revision > former.revision && !isEmpty && !former.commandValues.isEmpty && text != former.fileText
+            && text.cut(bytes: Self.marker).after == nil
+    }
+
+    /// Drops the members that managers before `CommandLevel.variableUse` refuse.
+    public mutating func reduceToEarlierFormat() { originals = nil }
+
+    private mutating func replace(by new: String) {
         guard new != text else { return }
         text = new
         if !isEdited { revision += 1 }
@@ -61,14 +143,14 @@ public struct StackOverride: Codable, Sendable, Equatable {
         change(&root, (["services", service] + path)[...])
         if !own.isEmpty, !own.hasSuffix("\n") { own += "\n" }
         let isBare = root.fields?.isEmpty != false
-        edit(isBare ? own : own + Self.marker + YAMLWriter.text(of: root, escapesDollars: false))
+        if value != nil { editedServices.insert(service) }
+        replace(by: isBare ? own : own + Self.marker + YAMLWriter.text(of: root, escapesDollars: false))
         if path == ["image"] { replacements[service] = nil }
     }
 
     /// The services that `set` has given a value at this path.
     public func services(setting path: [String]) -> [String] {
-        let services = (try? parts())?.written["services"]?.fields?.entries ?? []
-        return services.filter { path.reduce($0.value as Setting?) { $0?[$1] } != nil }.map(\.key)
+        commandValues.filter { $0.path == path }.map(\.service)
     }
 
     private func parts() throws(ComposeError) -> (own: String, written: Setting) {
@@ -94,5 +176,6 @@ public struct StackOverride: Codable, Sendable, Equatable {
         case text = "Text"
         case revision = "Revision"
         case replacements = "Replacements"
+        case originals = "Originals"
     }
 }

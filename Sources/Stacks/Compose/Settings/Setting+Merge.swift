@@ -71,7 +71,8 @@ extension Setting {
         return result
     }
 
-    private func identity(as entries: Shape.Entries) -> String {
+    /// Equal for two entries of a list if the later one replaces the earlier one.
+    func identity(as entries: Shape.Entries) -> String {
         func field(_ key: String) -> String? { self[key]?.text }
         func plain(_ path: String) -> String { path.split(byte: "/").joined(separator: "/") }
         switch entries {

@@ -1,0 +1,95 @@
+import Model
+import Platform
+
+/// The files and variables that a project was read from. They suffice to read it again with other variables, on any machine.
+///
+/// Of `.env` files it has only the lines that the project uses. It does not have the content of secrets, configs or mounts.
+public struct ProjectInputs: Codable, Sendable, Equatable {
+    /// The most bytes of the files. A larger project has no inputs.
+    static let limit = 4 << 20
+
+    let folder: String
+    let request: Project.Request
+    /// By their absolute paths.
+    var files: [String: Base64Bytes] = [:]
+    /// The paths of optional files that did not exist.
+    var absentFiles: [String] = []
+    /// The paths of the missing env files that the stack's variables have replaced.
+    public internal(set) var replacedFiles: [String] = []
+    /// The values from the environment and from the stack.
+    var variables: [String: String] = [:]
+
+    /// Reads the project again with the current values of some of the stack's variables.
+    ///
+    /// - Parameters:
+    ///   - changed: the names of these variables. One that `stored` lacks has been removed.
+    ///   - kept: the project as it was deployed, whose secrets and configs are external objects.
+    /// - Throws: `ComposeError` if the change needs files that the inputs do not have, such as the context of a build.
+    public func project(changing changed: Set<String>, to stored: [String: String], kept: Project) throws(ComposeError)
+        -> Project
+    {
+        let values = variables.filter { !changed.contains($0.key) }
+            .merging(stored.filter { changed.contains($0.key) }) { $1 }
+        let before = try read(with: variables, stored)
+        var after = try read(with: values, stored)
+        guard after.services == before.services else {
+            throw ComposeError("the variables change which services the stack has", at: nil)
+        }
+        if let name = after.variableNames.subtracting(before.variableNames).subtracting(changed).min() {
+            throw ComposeError("the files now read ${\(name)}, whose value the managers do not have", at: nil)
+        }
+        let (old, new) = (before.settingsThatNeedFiles, after.settingsThatNeedFiles)
+        if let path = Set(old.keys).union(new.keys).filter({ old[$0] != new[$0] }).min() {
+            throw ComposeError("the variables change \(path), which needs the project's files", at: nil)
+        }
+        for section in ["secrets", "configs"] {
+            for (key, entry) in after.settings[section]?.fields?.entries ?? [] {
+                let isUnchanged = entry["environment"]?.text.map { !changed.contains($0) } ?? (entry["file"] != nil)
+                guard isUnchanged, let deployed = kept.settings[section]?[key] else { continue }
+                after.settings.edit(section) { $0.set(key, deployed) }
+            }
+        }
+        return after
+    }
+
+    private func read(with values: [String: String], _ stored: [String: String]) throws(ComposeError) -> Project {
+        var sources = ProjectSources(folder: folder) { name in
+            values[name]
+        } read: { path, _ in
+            if let file = files[path] { return file.bytes }
+            guard absentFiles.contains(path) else { throw ComposeError("the managers do not have it", at: nil) }
+            return nil
+        }
+        sources.variablesInPlaceOf = { replacedFiles.contains($0) ? stored : nil }
+        return try Project(request, from: sources)
+    }
+
+    enum CodingKeys: String, CodingKey {
+        case folder = "Folder"
+        case request = "Request"
+        case files = "Files"
+        case absentFiles = "AbsentFiles"
+        case replacedFiles = "ReplacedFiles"
+        case variables = "Variables"
+    }
+}
+
+extension Project {
+    /// The builds, the relative mounts and the files of secrets and configs, by their paths in the project.
+    fileprivate var settingsThatNeedFiles: [String: String] {
+        var result: [String: String] = [:]
+        for (name, service) in settings["services"]?.fields?.entries ?? [] {
+            if let build = service["build"] {
+                result["services.\(name).build"] = build.line + (service["image"]?.text ?? "")
+            }
+            let mounts = (service["volumes"]?.list ?? []).filter { $0["source"]?.wasRelative == true }
+            if !mounts.isEmpty { result["services.\(name).volumes"] = mounts.map(\.line).joined() }
+        }
+        for section in ["secrets", "configs"] {
+            for (key, entry) in settings[section]?.fields?.entries ?? [] where entry["content"] == nil {
+                result["\(section).\(key)"] = entry.line
+            }
+        }
+        return result
+    }
+}
