@@ -129,9 +129,11 @@ declare namespace Api {
     Source?: { Commit: string; Branch?: string }; Failure?: string; Successor?: number; Template?: string;
   }
   interface Variable { Value: string; Secret: boolean }
+  interface CommandValue { Service: string; Path: string[]; Value: string }
   interface StackSettings {
     Stack: { Variables: Record<string, Variable>; Logins?: Labels; Upstream?: { URL: string; Problem?: string } };
-    Override?: { Text: string }; EditableServices?: string[];
+    OverrideFile?: string; CommandValues?: CommandValue[]; EditableServices?: string[];
+    VariableStatuses?: Record<string, 'applied' | 'pending' | 'overridden' | 'unused'>;
   }
   interface Template { ID: string; Name?: string; Version?: string; Description?: string; Tags?: string[] }
   interface NewerImages {

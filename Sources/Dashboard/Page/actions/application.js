@@ -1,11 +1,12 @@
 // Actions on a stack as a whole: its life and its data.
 
-import { path, post } from '../cluster/client.js';
+import { get, path, post } from '../cluster/client.js';
 import { isAsleep, isJob, servicesOf } from '../cluster/objects.js';
 import { query } from '../cluster/query.js';
 import { bytes, clusterctl } from '../ui/format.js';
 import { planCommand, runCommand } from './command.js';
 import { planList } from './plan.js';
+import { pendingText } from './stack-settings.js';
 import { rollbackTargets } from './stack.js';
 import { planOperation } from './volume.js';
 
@@ -33,7 +34,11 @@ export const changeStack = (stack, verb) => ({
   command: () => clusterctl('stack', verb.toLowerCase(), stack),
   async plan() {
     const { action, text, concerns } = CHANGES[verb];
+    // Not everybody who may restart a stack may read its variables.
+    const pending = verb === 'Restart'
+      && pendingText(await get(path`/cluster/stacks/${stack}/settings`).catch(() => undefined));
     return {
+      warnings: pending ? [`${pending} A restart does not apply it: use Apply in the stack's settings`] : [],
       view: planList(servicesOf(stack).filter(concerns).map(({ Spec }) => ({ action, subject: Spec.Name, text }))),
       apply: () => runCommand(stack, { Command: `stack ${verb.toLowerCase()}` }),
     };

@@ -20,11 +20,20 @@ export const editOverride = (stack, text) => ({
   title: `Edit the override of ${stack}`,
   verb: 'Deploy',
   fields: [{
-    name: 'text', label: 'Compose override file', value: text,
+    name: 'text', label: 'Compose override file. An empty one also clears the values from commands', value: text,
     input: { rows: 12, spellcheck: 'false', autocapitalize: 'off', wrap: 'off', placeholder: EXAMPLE },
   }],
   command: () => clusterctl('stack', 'edit', stack, '--file', 'compose.override.yaml'),
   plan: ({ text: Input }) => planCommand(stack, { Command: 'stack edit', Input }),
+});
+
+/** @param {string} stack @param {Api.CommandValue} value @returns {Action} */
+export const unsetCommandValue = (stack, { Service, Path }) => ({
+  title: `Remove ${Path.join('.')} of ${Service}`,
+  verb: 'Remove',
+  command: () => clusterctl('stack', 'edit', stack, '--service', Service, '--unset', Path.join('.')),
+  plan: () => planCommand(stack,
+    { Command: 'stack edit service', Options: [`--service=${Service}`, `--unset=${Path.join('.')}`] }),
 });
 
 /**

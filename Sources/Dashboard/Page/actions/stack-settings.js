@@ -49,6 +49,24 @@ export const setVariables = (stack, present, text = '') => ({
   },
 });
 
+/**
+ * Names the variables whose changes the tasks do not have yet; undefined for none.
+ * @param {Api.StackSettings | undefined} settings
+ */
+export function pendingText(settings) {
+  const statuses = settings?.VariableStatuses ?? {};
+  const names = Object.keys(statuses).filter((name) => statuses[name] === 'pending').sort();
+  return names.length ? `The tasks do not have the change of ${names.join(', ')} yet.` : undefined;
+}
+
+/** @param {string} stack @returns {Action} */
+export const applyVariables = (stack) => ({
+  title: `Apply the variables of ${stack}`,
+  verb: 'Apply',
+  command: () => clusterctl('stack', 'env', 'set', stack, '--apply'),
+  plan: () => planCommand(stack, { Command: 'stack env set', Options: ['--apply'], Input: '' }),
+});
+
 /** @param {string} stack @param {string} name @param {Api.Variable} variable @returns {Action} */
 export const unsetVariable = (stack, name, { Secret }) => ({
   title: `Remove the variable ${name}`,

@@ -1,8 +1,10 @@
 // The domains, the variables, the override and the registry logins of a stack.
 
-import { changeDomain, setVariables, unsetVariable } from '../../actions/stack-settings.js';
+import {
+  applyVariables, changeDomain, pendingText, setVariables, unsetVariable,
+} from '../../actions/stack-settings.js';
 import { actionButton } from '../../actions/dialog.js';
-import { editOverride } from '../../actions/override.js';
+import { editOverride, unsetCommandValue } from '../../actions/override.js';
 import { addLogin, mayTestLogins, removeLogin, testLogin } from '../../actions/setup/logins.js';
 import { path } from '../../cluster/client.js';
 import { routes } from '../../cluster/lists.js';
@@ -10,7 +12,7 @@ import { servicesOf } from '../../cluster/objects.js';
 import { query } from '../../cluster/query.js';
 import { redraw, retain } from '../../ui/draw.js';
 import { h } from '../../ui/element.js';
-import { button, loaded, preformatted, section, toolSection } from '../../ui/parts.js';
+import { button, loaded, notice, preformatted, section, toolSection } from '../../ui/parts.js';
 import { table } from '../../ui/table.js';
 import { routeLink } from './service-table.js';
 
@@ -19,15 +21,36 @@ export const stackSettings = (stack) =>
   query(path`/cluster/stacks/${stack}/settings`, { on: ['release'], everyMs: Infinity });
 
 /** @param {string} stack */
-export const settingsPart = (stack) => loaded(stackSettings(stack), ({ Stack: { Variables, Logins }, Override }) => [
-  section('Domains', domainTable(stack, Variables)),
-  toolSection('Variables', actionButton('Add, or paste a .env file', () => setVariables(stack, Variables)),
-    variableTable(stack, Variables)),
-  Override && toolSection('Override', actionButton('Edit the override', () => editOverride(stack, Override.Text)),
-    Override.Text ? preformatted(Override.Text)
-      : h('p.muted', 'An override adds settings, volumes or services. Deployments and upgrades keep it.')),
-  toolSection('Registry logins', actionButton('Add a login', () => addLogin(stack)), loginTable(stack, Logins)),
-]);
+export const settingsPart = (stack) => loaded(stackSettings(stack), (settings) => {
+  const { Stack: { Variables, Logins }, OverrideFile, CommandValues = [] } = settings;
+  const pending = pendingText(settings);
+  return [
+    section('Domains', domainTable(stack, Variables)),
+    toolSection('Variables', actionButton('Add, or paste a .env file', () => setVariables(stack, Variables)),
+      pending && notice('warning', pending, ' ', actionButton('Apply', () => applyVariables(stack))),
+      variableTable(stack, settings)),
+    OverrideFile !== undefined
+      && toolSection('Override', actionButton('Edit the override', () => editOverride(stack, OverrideFile)),
+        OverrideFile ? preformatted(OverrideFile)
+          : h('p.muted', 'An override adds settings, volumes or services. Deployments and upgrades keep it.')),
+    CommandValues.length > 0 && section('Values from commands and the dashboard', commandTable(stack, CommandValues)),
+    toolSection('Registry logins', actionButton('Add a login', () => addLogin(stack)), loginTable(stack, Logins)),
+  ];
+});
+
+/** @param {string} stack @param {Api.CommandValue[]} rows */
+const commandTable = (stack, rows) => table({
+  name: 'Values', rows, key: ({ Service, Path }) => [Service, ...Path].join(' '), whenEmpty: 'None.',
+  columns: [
+    { title: 'Service', width: 11, cell: ({ Service }) => Service },
+    { title: 'Setting', class: 'wrap', cell: ({ Path }) => Path.join('.') },
+    { title: 'Value', class: 'wrap', cell: ({ Value }) => h('code', Value) },
+    {
+      title: 'Action', width: 7, class: 'number',
+      cell: (value) => actionButton('Unset', () => unsetCommandValue(stack, value)),
+    },
+  ],
+});
 
 /** @param {string} stack @param {Labels} logins */
 const loginTable = (stack, logins = {}) => table({
@@ -64,8 +87,8 @@ function domainTable(stack, variables) {
   });
 }
 
-/** @param {string} stack @param {Record<string, Api.Variable>} variables */
-function variableTable(stack, variables) {
+/** @param {string} stack @param {Api.StackSettings} settings */
+function variableTable(stack, { Stack: { Variables: variables }, VariableStatuses }) {
   const shown = retain(`secrets ${stack}`, () => new Set());
   const value = (/** @type {string} */ name) => (variables[name].Secret && !shown.has(name)
     ? button('Show', () => shown.add(name) && redraw()) : h('code', variables[name].Value));
@@ -77,6 +100,7 @@ function variableTable(stack, variables) {
     columns: [
       { title: 'Name', class: 'wrap', cell: String },
       { title: 'Value', class: 'wrap', cell: value },
+      { title: 'Status', width: 7, cell: (name) => VariableStatuses?.[name] },
       {
         title: 'Action', width: 11, class: 'number wrap',
         cell: (name) => [
