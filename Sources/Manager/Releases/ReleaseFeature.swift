@@ -26,7 +26,10 @@ package struct ReleaseFeature: LeaderFeature {
             store: term.store, proposer: term.proposer, clock: term.clock, proxies: term.dispatcher.proxies)
         (rolloutLogs, imageWatch) = (releases.logs, watch)
         self.registries = registries
-        loops = [releases.run, { await watch?.run() }, sleep.run, OwnerLoop(api: term.api).run]
+        loops = [
+            releases.run, { await watch?.run() }, sleep.run, OwnerLoop(api: term.api).run,
+            KeptVariables(api: term.api).run,
+        ]
     }
 
     package func register(in leader: inout LeaderRoutes) {
@@ -53,7 +56,7 @@ package struct ReleaseFeature: LeaderFeature {
         try PreviewRules.check(service.spec, view.snapshot)
     }
 
-    package func noteRemoval(of service: Service, in transaction: inout Transaction) throws {
-        try transaction.noteRemoval(of: service)
+    package func noteRemoval(of service: Service, level: Int, in transaction: inout Transaction) throws {
+        try transaction.noteRemoval(of: service, marks: level >= CommandLevel.variableUse)
     }
 }

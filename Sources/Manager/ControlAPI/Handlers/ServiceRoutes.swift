@@ -60,12 +60,12 @@ package struct ServiceRoutes: Sendable {
             try .json(Updated(warnings: try await Self(api: api).update(request)))
         }
         leader.delete("/services/{id}", .write(.service, .byLabels, reach: .never)) { api, request in
-            let id = try request.capture("id")
+            let (id, level) = (try request.capture("id"), await api.operations.commandLevel())
             try await api.update { transaction in
                 let service = try AccessView(transaction.snapshot, for: request).find(Service.self, id, for: .write)
                 try transaction.remove(service)
                 guard request.headers[Self.rolloutField] == nil else { return }
-                for feature in api.features() { try feature.noteRemoval(of: service, in: &transaction) }
+                for feature in api.features() { try feature.noteRemoval(of: service, level: level, in: &transaction) }
             }
             return HTTPResponse(.ok)
         }

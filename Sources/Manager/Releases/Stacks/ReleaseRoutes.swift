@@ -75,10 +75,11 @@ struct ReleaseRoutes: Sendable {
             let routes = try await Self(api, request)
             try await api.update { transaction in
                 try AccessView(transaction.snapshot, for: request).checkOwner(of: routes.stack)
-                guard try transaction.forget(stack: routes.stack, keepsPreview: request.query.flag("keepPreview"))
-                else {
-                    throw Refusal(.notFound, "the stack has no releases and no settings")
-                }
+                guard
+                    try transaction.forget(
+                        stack: routes.stack, keepsPreview: request.query.flag("keepPreview"),
+                        marks: api.proposer.reaches(level: CommandLevel.variableUse))
+                else { throw Refusal(.notFound, "the stack has no releases and no settings") }
             }
             return HTTPResponse(.noContent)
         }

@@ -71,8 +71,16 @@ enum StackSettingsRoutes {
         var answer = PushSettings(stack: settings, cluster: cluster)
         if api.proposer.reaches(level: CommandLevel.stackOwners) {
             if settings.preview == nil { answer.override = try view.snapshot.override(of: stack) ?? StackOverride() }
-            if let newest = view.snapshot.releases(of: stack).last, newest.sourceID != nil, answer.override != nil {
-                answer.editableServices = try view.snapshot.spec(of: newest).stack.services.map(\.name)
+            answer.overrideFile = answer.override?.fileText
+            answer.commandValues = answer.override?.commandValues
+            answer.tracksVariables = api.proposer.reaches(level: CommandLevel.variableUse)
+            if settings.preview == nil, let basis = try view.snapshot.basis(of: stack) {
+                if basis.release.sourceID != nil {
+                    answer.editableServices = basis.touched.union(basis.spec.stack.services.map(\.name)).sorted()
+                }
+                if basis.release.state == .done {
+                    answer.variableStatuses = basis.spec.statuses(of: settings.variables)
+                }
             }
             let secrets = view.snapshot.all(Secret.self) { $0.spec.labels?[StackLabel.name] == stack }
             answer.sharesDigests = Stack.sharesDigests(secretLabels: secrets.compactMap(\.spec.labels))
@@ -127,6 +135,8 @@ enum StackSettingsRoutes {
         }
         var settings = given
         settings.createdAt = former.createdAt
+        // Whoever changes the settings of a removed stack prepares its next deployment, so they no longer go with its data.
+        settings.keptForVolumes = nil
         settings.preview?.hasData =
             stored == nil ? view.snapshot.copiesData(forPreviewsOf: given.preview?.parent) : former.preview?.hasData
         if let parent = settings.preview?.dataSource { try view.checkRight(toDataOf: parent) }

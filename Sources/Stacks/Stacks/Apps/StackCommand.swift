@@ -29,12 +29,13 @@ struct StackCommand: Decodable {
         "stack deploy": Form(start: "stack deploy --bundle=-", options: ["prune"], plan: "stack plan --bundle=-"),
         "stack edit": Form(start: "stack edit --file=-", plan: "stack edit --file=- --plan"),
         "stack edit service": Form(
-            start: "stack edit", options: ["service", "image", "label"], plan: "stack edit --plan"),
+            start: "stack edit", options: ["service", "image", "label", "unset"], plan: "stack edit --plan"),
         "stack env set": Form(
-            start: "stack env --env-file=-", end: "set STACK", options: ["secret", "as-variable", "service"],
+            start: "stack env --env-file=-", end: "set STACK", options: ["secret", "as-variable", "service", "apply"],
             plan: "stack env --env-file=- --plan"),
         "stack env unset": Form(
-            start: "stack env --yes", end: "unset STACK", takesArguments: true, plan: "stack env --plan"),
+            start: "stack env --yes", end: "unset STACK", options: ["apply"], takesArguments: true,
+            plan: "stack env --plan"),
         "stack restart": Form(start: "stack restart"),
         "stack rm": Form(start: "stack rm", options: ["volumes", "yes"], plan: "stack rm --plan"),
         "stack rollback": Form(

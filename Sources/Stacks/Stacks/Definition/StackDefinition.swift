@@ -1,37 +1,7 @@
 import APIClient
 package import Compose
-package import Model
+import Model
 import Platform
-
-/// What a stack is made from, as the managers keep it: enough to make it again with another override, on any machine.
-package struct StackSource: Codable, Sendable, Equatable {
-    /// The most bytes of its JSON.
-    package static let limit = 16 << 20
-
-    /// The Compose files in one text, without the override. See `Project.text(with:)`.
-    var project: String
-    /// The sources of the mounts in it that the files name by relative paths.
-    var projectPaths: [String]
-    /// The values in it that no service may show.
-    var hiddenValues: [String]
-    /// The commit.
-    var revision: String?
-    /// Whether the objects get the labels of the stack's record, as they do from a push or a template.
-    var takesLabels = false
-    /// The host that the stack gets if it has no route.
-    var host: String?
-    package var template: AppTemplate?
-
-    enum CodingKeys: String, CodingKey {
-        case project = "Project"
-        case projectPaths = "ProjectPaths"
-        case hiddenValues = "HiddenValues"
-        case revision = "Revision"
-        case takesLabels = "TakesLabels"
-        case host = "Host"
-        case template = "Template"
-    }
-}
 
 /// A stack as its source, its override and its variables define it. Every way to deploy makes its release from one of these.
 package struct StackDefinition: Sendable {
@@ -39,9 +9,14 @@ package struct StackDefinition: Sendable {
     private(set) var source: StackSource
     /// Nil if the managers keep none.
     private let override: StackOverride?
+    /// The settings that the override changes.
+    private(set) var overridden: [OverriddenSetting] = []
     private var variableNames: Set<String>
-    /// The stack's variables as `NAME=VALUE`.
-    private let assignments: Set<String>
+    private let overrideVariableNames: Set<String>
+    /// The stack's variables.
+    private let variables: [String: StackSettings.Variable]
+    /// See `PushSettings.tracksVariables`.
+    private let tracksVariables: Bool
     /// The stack's logins, as `StackSettings.logins` has them.
     package let logins: [String: String]
 
@@ -53,64 +28,118 @@ package struct StackDefinition: Sendable {
         _ name: String, of given: Project, from sources: ProjectSources, settings: PushSettings?,
         revision: String? = nil
     ) throws(ComposeError) {
-        var (project, override) = (given, settings?.override)
+        variables = settings?.stack.variables ?? [:]
+        tracksVariables = settings?.tracksVariables == true
+        logins = settings?.stack.logins ?? [:]
+        let values = variables.mapValues(\.value)
+        var (project, withFile, override) = (given, given, settings?.override)
         if var own = override {
-            try project.apply(&own, revision: revision, variables: settings?.stack.variables.mapValues(\.value) ?? [:])
+            project.takeOver(&own)
+            var file = own.withoutCommandValues
+            try project.apply(&own, revision: revision, variables: values)
+            // The file alone may be incomplete.
+            if !own.commandValues.isEmpty { try? withFile.apply(&file, revision: revision, variables: values) }
             override = own
         }
-        self.override = override
-        assignments = Set((settings?.stack.variables ?? [:]).map { "\($0.key)=\($0.value.value)" })
-        logins = settings?.stack.logins ?? [:]
         var sources = sources
         sources.sharesDigests = settings?.sharesDigests == true
         stack = try Stack(name, of: project, from: sources)
-        variableNames = project.variableNames
-        let text = given.text(with: stack.files)
+        let replaced = given.files(replacedIn: project, of: name, from: sources)
+        let kept = given.externalizing(replaced + stack.files)
+        overridden = override?.compare(kept, withFile: withFile, result: project.externalizing(stack.files)) ?? []
+        if !tracksVariables { override?.reduceToEarlierFormat() }
+        self.override = override
+        overrideVariableNames = project.overrideVariableNames
+        variableNames = overrideVariableNames
         source = StackSource(
-            project: text, projectPaths: stack.relativeSources.keys.sorted(),
-            hiddenValues: sources.hiddenValues.sorted(),
-            revision: revision)
+            project: kept.text, projectPaths: stack.relativeSources.keys.sorted(),
+            hiddenValues: sources.hiddenValues.sorted(), revision: revision, variableUse: VariableUse(of: variables),
+            inputs: revision == nil ? given.inputs : nil, unplacedMounts: given.relativeMounts(replacedIn: project))
+        noteUse(of: given.variableNames, andAll: given.inputs?.replacedFiles.isEmpty == false)
+        // Every project asks for HOME, to resolve its paths.
+        let hidden = given.variableNames.subtracting(["HOME"]).sorted().filter { name in
+            values[name] != nil && sources.variable(name) ?? values[name] != values[name]
+        }
+        source.variableUse?.overridden = hidden
+        keep(replaced)
+        if tracksVariables { stack.omissions += overridden.compactMap { $0.omission(in: name) } }
+        stack.omissions += hidden.map { variable in
+            Omission(
+                "the stored variable \(variable), because this deployment's environment has another value",
+                remedy: "Unset it there, or run 'clusterctl stack env unset \(name) \(variable)'")
+        }
     }
 
     /// Makes a stack again from the source that the managers keep. It builds nothing and sends no files.
     ///
     /// - Parameter former: the release that has the source. Its mounts stand for the files of the project.
-    package init(again source: StackSource, of former: ReleaseSpec, settings: PushSettings) throws(ComposeError) {
-        let path = "/source"
-        var sources = ProjectSources(folder: "/") { _ in
-            nil
-        } read: { name, _ in
-            if name == "/.env" { return nil }
-            guard name == path else { throw Failure("the managers do not keep it. Deploy the stack from its files") }
-            return Array(source.project.utf8)
-        }
-        sources.hiddenValues = source.hiddenValues + settings.stack.variables.values.filter(\.isHidden).map(\.value)
-        var request = Project.Request(files: [path], name: former.stack.name)
-        request.profiles = ["*"]
-        try self.init(
-            former.stack.name, of: try Project(request, from: sources), from: sources, settings: settings,
-            revision: source.revision)
+    package init(again kept: StackSource, of former: ReleaseSpec, settings: PushSettings) throws(ComposeError) {
+        let (name, variables) = (former.stack.name, settings.stack.variables)
+        var source = kept
+        let (applied, skipped) = settings.appliesVariables ? try source.apply(variables, in: name) : ([:], [])
+        let (project, sources) = try source.read(as: name, variables, applied: applied)
+        try self.init(name, of: project, from: sources, settings: settings, revision: source.revision)
+        // The secrets that have got new values are external objects from now on.
+        source.project = self.source.project
         self.source = source
-        variableNames = variableNames.union(former.variableNames ?? [])
-        let earlier = former.definedSpecs
+        variableNames.formUnion(former.variableNames ?? [])
+        keep(former.stack.files.filter(project.refers))
+        placeMounts(as: former.definedSpecs)
+        if source.takesLabels { complete(host: source.host, labels: settings.stack.labels) }
+        stack.omissions += skipped.map { service in
+            Omission(
+                "the variables of \(service), which only a failed release has defined",
+                remedy: "Run 'clusterctl stack deploy \(name)' with the files")
+        }
+        let pending = source.variableUse?.pending(among: variables) ?? []
+        if let omission = Omission(pendingVariables: pending, of: name) { stack.omissions.append(omission) }
+    }
+
+    /// Adds secrets and configs of the source that the override has replaced.
+    private mutating func keep(_ files: [StackFile]) {
+        let names = Set(stack.files.map(\.key))
+        stack.files += files.filter { !names.contains($0.key) }
+    }
+
+    /// Gives the services the volumes and images that an earlier deployment has made of their relative paths.
+    private mutating func placeMounts(as earlier: [String: ServiceSpec]) {
+        let running = earlier.mapValues { $0.taskTemplate.containerSpec?.mounts ?? [] }
+        let placedMounts = running.merging(source.placedMounts ?? [:]) { $1 }
+        source.placedMounts = placedMounts
         for (index, service) in stack.services.enumerated() {
             stack.services[index].build = nil
-            let mounts = service.spec.taskTemplate.containerSpec?.mounts ?? []
-            let isOfProject = { (mount: Mount) in
+            var mounts = service.spec.taskTemplate.containerSpec?.mounts ?? []
+            let defined = mounts
+            // The override has stopped replacing a mount whose files were never sent.
+            for target in source.unplacedMounts?[service.key] ?? [] where !overrides(target, of: service) {
+                mounts = mounts.compactMap { mount in
+                    mount.target == target ? running[service.name]?.first { $0.target == target } : mount
+                }
+                stack.omissions.append(
+                    Omission(
+                        "the project's files for \(target) of \(service.name)",
+                        remedy: "Deploy the stack from its source again"))
+            }
+            let isOfProject = { [source] (mount: Mount) in
                 mount.type == .bind && source.projectPaths.contains(mount.source ?? "")
             }
-            guard mounts.contains(where: isOfProject) else { continue }
-            let placed = earlier[service.name]?.taskTemplate.containerSpec?.mounts ?? []
-            let own = mounts.map { mount in
-                isOfProject(mount) ? placed.first { $0.target == mount.target } ?? mount : mount
+            if mounts.contains(where: isOfProject) {
+                let placed = placedMounts[service.name] ?? []
+                let own = mounts.map { mount in
+                    isOfProject(mount) ? placed.first { $0.target == mount.target } ?? mount : mount
+                }
+                // A folder has a further mount for each part of it that has a volume of its own.
+                let parts = placed.filter { part in
+                    part.volumeOptions?.seed != nil && !own.contains { $0.target == part.target }
+                }
+                mounts = own + parts
             }
-            // A folder has a further mount for each part of it that has a volume of its own.
-            let parts = placed.filter { part in
-                part.volumeOptions?.seed != nil && !own.contains { $0.target == part.target }
-            }
-            stack.services[index].spec.taskTemplate.containerSpec?.mounts = own + parts
+            if mounts != defined { stack.services[index].spec.taskTemplate.containerSpec?.mounts = mounts }
         }
-        if source.takesLabels { complete(host: source.host, labels: settings.stack.labels) }
+    }
+
+    private func overrides(_ target: String, of service: StackService) -> Bool {
+        overridden.contains { $0.service == service.key && $0.target == target }
     }
 
     /// Adds what the cluster gives to a stack from a push or a template.
@@ -121,8 +150,14 @@ package struct StackDefinition: Sendable {
         stack.add(labels: labels)
     }
 
-    /// Notes variables that the source has used before it became a Compose project.
-    package mutating func noteUse(of names: some Sequence<String>) { variableNames.formUnion(names) }
+    /// Notes variables that the source reads.
+    ///
+    /// - Parameter andAll: whether it would also read any new variable.
+    package mutating func noteUse(of names: some Collection<String>, andAll: Bool = false) {
+        variableNames.formUnion(names)
+        source.variableUse?.add(names)
+        if andAll { source.variableUse?.readsAll = true }
+    }
 
     /// The release that deploys it.
     package func release(prunes: Bool) -> ReleaseSpec {
@@ -138,6 +173,12 @@ package struct StackDefinition: Sendable {
         }
         release.override = override
         release.sourceContent = source
+        if tracksVariables {
+            release.variableUse = source.variableUse?.adding(override: overrideVariableNames, variables)
+        } else {
+            release.sourceContent?.reduceToEarlierFormat()
+        }
+        let assignments = Set(variables.map { "\($0.key)=\($0.value.value)" })
         let received = stack.services.flatMap { service -> [String] in
             let container = service.spec.taskTemplate.containerSpec
             let arguments: [String] = (service.build?.arguments ?? [:]).map { "\($0.key)=\($0.value)" }

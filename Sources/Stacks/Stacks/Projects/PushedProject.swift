@@ -73,12 +73,13 @@ package struct PushedProject {
         replacedFiles = replaced.sorted()
         definition = try StackDefinition(name, of: project, from: sources, settings: settings, revision: revision)
         // A generated project gives all variables to its processes.
-        if !files.isEmpty { definition.noteUse(of: variables.keys) }
+        if !files.isEmpty { definition.noteUse(of: variables.keys, andAll: true) }
         for (index, service) in stack.services.enumerated() {
             try Self.check(service, in: stack, checkout, buildsFromAddresses)
-            definition.stack.services[index].build = try service.build.map {
-                try Self.build($0, of: service, with: variables, checkout)
-            }
+            guard let given = service.build else { continue }
+            let (build, names) = try Self.build(given, of: service, with: variables, checkout)
+            definition.stack.services[index].build = build
+            definition.noteUse(of: names)
         }
         let preview = settings.stack.preview
         if let preview {
@@ -92,10 +93,12 @@ package struct PushedProject {
     package var stack: Stack { definition.stack }
 
     /// A build with the variables that its Dockerfile has an `ARG` for, and with the values of the secrets that it mounts.
+    ///
+    /// - Returns: the build, and the names of the variables that it would take.
     private static func build(
         _ given: StackBuild, of service: StackService, with variables: [String: StackSettings.Variable],
         _ checkout: Checkout
-    ) throws -> StackBuild {
+    ) throws -> (StackBuild, [String]) {
         var build = given
         let file = Files.resolved(build.dockerfilePath ?? "\(build.context)/Dockerfile")
         let text =
@@ -127,7 +130,7 @@ package struct PushedProject {
             }
             return .value(value)
         }
-        return build
+        return (build, Array(arguments).filter { given.arguments[$0] == nil } + secrets)
     }
 
     /// Checks the paths that are not read through `ProjectSources`: those of mounts and builds.

@@ -22,6 +22,18 @@ package struct PushSettings: Codable, Sendable {
     package var images: [String]?
     /// See `ProjectSources.sharesDigests`; nil from managers of an earlier version.
     package var sharesDigests: Bool?
+    /// True if all managers have `CommandLevel.variableUse`.
+    package var tracksVariables: Bool?
+    /// The status of each variable in the definition in force; nil if that is unknown, or the stack is not deployed.
+    package var variableStatuses: [String: VariableUse.Status]?
+    /// The two parts of `override`, for the dashboard.
+    package var overrideFile: String?
+    package var commandValues: [StackOverride.CommandValue]?
+    /// Whether an edit also gives the kept source the variables that are pending. It is not sent.
+    package var appliesVariables = false
+
+    /// The names of the variables whose changes the tasks do not have yet; sorted.
+    package var pendingVariables: [String] { (variableStatuses ?? [:]).filter { $0.value == .pending }.keys.sorted() }
 
     package init(stack: StackSettings, cluster: GitSettings) {
         self.stack = stack
@@ -47,6 +59,10 @@ package struct PushSettings: Codable, Sendable {
         case editableServices = "EditableServices"
         case images = "Images"
         case sharesDigests = "SharesDigests"
+        case tracksVariables = "TracksVariables"
+        case variableStatuses = "VariableStatuses"
+        case overrideFile = "OverrideFile"
+        case commandValues = "CommandValues"
     }
 }
 

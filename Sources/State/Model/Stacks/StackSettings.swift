@@ -125,6 +125,9 @@ public struct StackSettings: ClusterObject {
     public var claimant: String?
     /// Nil before the first deployment. The managers set it, and ignore it in requests.
     public var owner: Owner?
+    /// Marks the record of a removed stack, which keeps its variables until its data is deleted. It has the named volumes that the
+    /// services mounted, because external ones lack the stack's label. The managers set it. Needs `CommandLevel.variableUse`.
+    public var keptForVolumes: [String]?
 
     public var name: String? { nil }
     /// The stack that this one belongs to, as its preview or its copy.
@@ -170,5 +173,6 @@ public struct StackSettings: ClusterObject {
         case imageWebhookSecret = "ImageWebhookSecret"
         case claimant = "Claimant"
         case owner = "Owner"
+        case keptForVolumes = "KeptForVolumes"
     }
 }

@@ -111,6 +111,8 @@ public enum CommandLevel {
     public static let dumpLoads = 16
     /// `LearnedUsage`, and automatic moves that follow the update order.
     public static let learnedUsage = 16
+    /// The variables that a release has, the inputs of kept sources, the values that an override hides, and the variables of removed stacks.
+    public static let variableUse = 16
     /// The level of managers that announce none.
     public static let first = 1
 }

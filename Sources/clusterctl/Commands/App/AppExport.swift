@@ -11,7 +11,7 @@ enum AppExport: Command {
             .init("STACK", "Name of the stack"), .init("FOLDER", "A new or empty folder (default STACK)", .optional),
         ],
         notes: [
-            "'clusterctl stack deploy STACK' in that folder takes the stack over. It then no longer follows its template."
+            "'clusterctl stack deploy STACK' in that folder takes the stack over. It then no longer follows its template, and compose.override.yaml takes the place of its override."
         ])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
@@ -23,7 +23,7 @@ enum AppExport: Command {
         let images = try await session.engine.updatedImages(of: application.name).mapValues(\.updated)
         var files = application.project.files(with: images)
         if let override = application.settings.override, !override.isEmpty {
-            files["compose.override.yaml"] = override.text
+            files["compose.override.yaml"] = override.exported
         }
         try ProjectBundle(texts: files).write(to: folder)
         session.console.line(

@@ -8,7 +8,7 @@ import Stacks
 enum StackRemove: Command {
     static let syntax = Syntax(
         path: ["stack", "rm"],
-        summary: "Remove stacks: their services, networks, secrets, configs, releases, variables and settings",
+        summary: "Remove stacks: their services, networks, secrets, configs, releases and settings",
         positionals: [.init("STACK", "Name of the stack (default that of the Compose file in this folder)", .any)],
         options: [
             .value("timeout", "DURATION", "How long to wait for tasks to end, so that networks can go (default 2m)"),
@@ -16,16 +16,18 @@ enum StackRemove: Command {
                 "volumes", short: "v",
                 "Also remove the stack's volumes with their data, and its kept logs, on all nodes. Lists them and asks first"
             ),
+            .flag("variables", "Also remove the stack's variables, although its data stays. Asks first about secrets"),
             .flag("plan", "List what would be removed, without removing anything"),
             .flag(
                 "yes", short: "y",
-                "Do not ask about volumes, the passwords of an application or the stack of this folder, or after a rollback with data that has failed"
+                "Do not ask about volumes, variables or the stack of this folder, or after a rollback with data that has failed"
             ),
         ],
         notes: [
             "A service is removed after those that depend on it have stopped, and global services last.",
             "Without --volumes, volumes stay, because they may hold data. Only those of a preview are removed.",
             "--volumes keeps folders of nodes, external volumes, shares, and volumes that other services name. Backups stay too.",
+            "The variables stay until the stack's volumes and directories are deleted, because they may be the passwords of that data. The next deployment has them.",
             "The previews of a stack are stacks of their own, and stay until their time is over.",
             "A network stays while a node that is down has a task on it. The command then ends with status 1.",
         ])
@@ -33,12 +35,17 @@ enum StackRemove: Command {
     static func run(_ arguments: Arguments, in session: Session) async throws {
         let timeout = Duration.nanoseconds(try arguments.nanoseconds("timeout") ?? 120_000_000_000)
         try await session.forEach(try StackFileArguments.naming(arguments).positionals) { stack in
-            // Nobody has seen the passwords of an installed application, and its data may be useless without them.
-            let template = try await session.engine.releasesIfKept(of: stack)?.last?.template
-            let losesPasswords = template != nil && !arguments.flag("volumes")
+            var settings: PushSettings?
+            do { settings = try await session.engine.settings(of: stack) } catch let error as EngineError
+                where error.isUnknownCall
+            {}
+            // Managers of version 0.5.0 remove the variables with the stack.
+            let losesPasswords =
+                settings?.stack.variables.values.contains(where: \.isSecret) == true
+                && (arguments.flag("variables") || settings?.tracksVariables == nil && !arguments.flag("volumes"))
             if losesPasswords {
                 session.console.warn(of: [
-                    "the volumes of \(stack) stay, but its passwords and keys go. 'clusterctl app export \(stack)' saves them, and so does a backup"
+                    "the secret variables of \(stack) are removed, and data that stays may need them. 'clusterctl stack env get \(stack) NAME' prints one"
                 ])
             }
             guard !arguments.flag("plan") else { return try await showPlan(for: stack, arguments, session) }
@@ -56,10 +63,37 @@ enum StackRemove: Command {
                 throw error
             }
             if arguments.flag("volumes") { try await removeLogs(of: stack, session) }
+            if settings?.stack.variables.isEmpty == false { try await conclude(variablesOf: stack, arguments, session) }
             let releases = (try? await session.engine.fetch([StackRelease].self, ["cluster", "stacks"])) ?? []
             for release in releases where release.isPreview(of: stack) {
                 session.console.line("the preview \(release.stack) stays until its time is over")
             }
+        }
+    }
+
+    /// Removes the variables if nothing needs them any more or the user has asked for that, and says what became of them.
+    private static func conclude(variablesOf stack: String, _ arguments: Arguments, _ session: Session) async throws {
+        // Without its record, a copy's name may be beyond the caller's permissions.
+        guard (try? await session.engine.settings(of: stack))?.stack.variables.isEmpty == false else {
+            return session.console.line("variables of \(stack) removed")
+        }
+        if arguments.flag("variables") { try await session.engine.editSettings(of: stack) { $0.variables = [:] } }
+        // The managers decide again, now that the volumes may be gone.
+        try await forget(stack, session)
+        if (try? await session.engine.settings(of: stack))?.stack.variables.isEmpty == false {
+            session.console.line(
+                "variables of \(stack) stay until its data is deleted. 'clusterctl stack rm --variables \(stack)' removes them now"
+            )
+        } else {
+            session.console.line("variables of \(stack) removed")
+        }
+    }
+
+    private static func forget(_ stack: String, _ session: Session) async throws {
+        do { try await session.engine.call(.delete, ["cluster", "stacks", stack]) } catch let error as EngineError
+            where error.isNotFound
+        {
+            // An earlier request has removed the settings.
         }
     }
 
@@ -80,7 +114,9 @@ enum StackRemove: Command {
     private static func showPlan(for stack: String, _ arguments: Arguments, _ session: Session) async throws {
         let services = try await StackState.load(session.engine).services(of: stack)
         for service in services { session.console.line("- service \(service.name ?? service.id)") }
-        session.console.line("- the networks, secrets, configs, releases and variables of \(stack)")
+        session.console.line("- the networks, secrets, configs, releases and settings of \(stack)")
+        session.console.line(
+            "- the variables of \(stack)" + (arguments.flag("variables") ? "" : ", once its data is deleted"))
         guard arguments.flag("volumes") else { return session.console.line("Its volumes stay.") }
         session.console.line("- the kept logs of \(stack)")
         VolumeRemoval(of: stack, services.map(\.spec), among: try await VolumeRemoval.list(in: session)).show(
@@ -112,8 +148,10 @@ enum StackRemove: Command {
             let settings = try await session.engine.settings(of: stack).stack
             try await session.engine.call(.delete, ["cluster", "stacks", stack], query: [("keepPreview", "1")])
             record = settings
-            if !settings.isBlank, settings.preview == nil {
-                session.console.line("variables and settings of \(stack) removed")
+            var others = settings
+            others.variables = [:]
+            if !others.isBlank, settings.preview == nil, settings.keptForVolumes == nil {
+                session.console.line("settings of \(stack) removed")
             }
         } catch let error as EngineError where error.isUnknownCall {}
         let state = try await StackState.load(session.engine)
@@ -141,10 +179,6 @@ enum StackRemove: Command {
                 && !volumes.contains { $0.name == volume.name && $0.nodeID == volume.nodeID }
         }
         try await VolumeRemoval.remove(left, within: timeout, retry: "stack rm --volumes \(stack)", in: session)
-        do { try await session.engine.call(.delete, ["cluster", "stacks", stack]) } catch let error as EngineError
-            where error.isNotFound
-        {
-            // Managers of earlier versions have removed the settings at the beginning.
-        }
+        try await forget(stack, session)
     }
 }

@@ -14,15 +14,18 @@ enum StackEdit: Command {
         options: [
             .value(
                 "file", short: "f", "FILE",
-                "Replace the override by this file, or - for standard input (default open $EDITOR)"),
-            .flag("print", "Print the override"),
-            .value("service", "NAME", "The service for --image and --label, as the files name it"),
+                "Replace the override file by this one, or - for standard input (default open $EDITOR)"),
+            .flag("print", "Print the override file"),
+            .value("service", "NAME", "The service for --image, --label and --unset, as the files name it"),
             .value("image", "IMAGE", "Set the service's image, until the source brings another"),
             .repeated("label", "KEY=VALUE", "Set a label of the service"),
+            .repeated(
+                "unset", "SETTING", "Remove a value that a command has set, as 'clusterctl stack settings' names it"),
             .flag("plan", "Show what would change, without changing anything"), Hazards.option,
         ] + ConvergenceWait.options,
         notes: [
             "The override is merged over the files, the commit or the template. The change is a release, which is rolled back if it fails.",
+            "Values from --service, 'stack env set --service' and the dashboard take precedence over the file, and stay when it is replaced. An empty file clears them too.",
             "It cannot read files. Its variables are those of 'clusterctl stack env'.",
         ],
         examples: [
@@ -34,11 +37,11 @@ enum StackEdit: Command {
         let arguments = try StackFileArguments.naming(given)
         let stack = arguments.positionals[0]
         try StackFileArguments.checkName(stack)
-        let setsValues = arguments.flag("image") || arguments.flag("label")
+        let setsValues = ["image", "label", "unset"].contains(where: arguments.flag)
         guard setsValues == arguments.flag("service"),
             [setsValues, arguments.flag("file"), arguments.flag("print")].count(where: \.self) < 2
         else {
-            throw arguments.usage("give one of --file, --print, and --service with --image or --label")
+            throw arguments.usage("give one of --file, --print, and --service with --image, --label or --unset")
         }
         let revision = StackRevision(stack: stack, arguments: arguments, session: session)
         if let service = try await keys(of: arguments.values("service"), in: stack, session).first {
@@ -46,6 +49,9 @@ enum StackEdit: Command {
                 try (arguments.pairs("label") ?? [:]).sorted { $0.key < $1.key }.map { (["deploy", "labels", $0], $1) }
                 + arguments.values("image").map { (["image"], $0) }
             return try await revision.run(reason: "edit") { settings in
+                for key in arguments.values("unset") {
+                    try settings.editOverride { try unset(key, of: service, in: &$0) }
+                }
                 for (path, value) in values {
                     try settings.editOverride {
                         try $0.set(path, of: service, to: value.replacing("$", with: "$$"))
@@ -62,11 +68,26 @@ enum StackEdit: Command {
         var present = StackOverride()
         try settings.editOverride { present = $0 }
         guard !arguments.flag("print") else {
+            if !present.commandValues.isEmpty {
+                session.console.warn(
+                    "Commands have set further values. 'clusterctl stack settings \(stack)' lists them")
+            }
             return session.console.write(
-                session.console.isInteractive ? Terminal.harmlessLines(present.text) : present.text)
+                session.console.isInteractive ? Terminal.harmlessLines(present.fileText) : present.fileText)
         }
         guard session.input.isTerminal else { throw arguments.usage("without a terminal, give --file") }
         try await edit(present, by: revision)
+    }
+
+    private static func unset(_ key: String, of service: String, in override: inout StackOverride) throws {
+        let own = override.commandValues.filter { $0.service == service }
+        guard let value = own.first(where: { $0.path.joined(separator: ".") == key }) else {
+            let keys = own.map { $0.path.joined(separator: ".") }.joined(separator: ", ")
+            throw Failure(
+                "no command has set \(key) of \(service)",
+                hint: own.isEmpty ? "To change the override file, leave out --service." : "Commands have set \(keys).")
+        }
+        try override.set(value.path, of: service, to: nil)
     }
 
     /// The names that services have in the files, from these or else from their names in the cluster.
@@ -83,7 +104,7 @@ enum StackEdit: Command {
         let (session, stack) = (revision.session, revision.stack)
         let example =
             "# Changes to \(stack), as in a compose.override.yaml. For example:\n#\n# services:\n#   web:\n#     environment:\n#       SMTP_HOST: mail.example.com\n"
-        let start = present.text.isEmpty ? example : present.text
+        let start = present.fileText.isEmpty ? example : present.fileText
         let folder = getenv("TMPDIR").map { String(cString: $0) } ?? "/tmp"
         let path = "\(folder)/\(stack)-\(Identifier.randomHex(bytes: 6)).override.yaml"
         try Files.write(path, Array(start.utf8), mode: 0o600)

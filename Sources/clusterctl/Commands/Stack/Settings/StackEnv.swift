@@ -9,7 +9,7 @@ enum StackEnv: Command {
     static let syntax = Syntax(
         path: ["stack", "env"], summary: "Set, unset, print or list the variables of a stack",
         positionals: [
-            .init("ACTION", "set, unset, get or ls"),
+            .init("ACTION", "set, unset (also rm), get or ls"),
             .init(
                 "STACK",
                 "Name of the stack, which need not exist yet (default that of the Compose file in this folder)",
@@ -26,26 +26,31 @@ enum StackEnv: Command {
             .value("env-file", "FILE", "With set: set all variables of a file such as .env, or - for standard input"),
             .flag("previews", "The variables of the stack's previews, which get no others"),
             .repeated("service", "NAME", "With set: give the variables to this service, through the stack's override"),
+            .flag("apply", "Deploy the change at once, together with all pending ones. With set, NAME is optional"),
             .flag("plan", "Show what the release would change, without changing anything"),
             .flag("yes", short: "y", "Do not ask"),
             .flag("no-release", "Only store the change. The next release has it"),
         ],
         notes: [
             "Compose files read the variables as ${NAME}. In a stack without such files, all processes get them.",
-            "For a stack from git or from a template, a change is a new release. Other stacks get it with their next deployment.",
-            "The release changes only what the variables change. A variable that no service gets is reported.",
+            "For a stack from git or from a template, a change is a new release. Other stacks get it with --apply or their next deployment.",
+            "ls shows a variable as pending until the tasks have it. A restart does not apply it.",
+            "The release changes only what the variables change. If it fails, the variables are restored. A variable that no service gets is reported.",
             "With --secret alone, 'service inspect' shows the value of ${NAME}. --as-variable hides it under environment, but not in a command or a label.",
             "get prints a value, also that of a secret.",
         ],
         examples: [
             .init("clusterctl stack env set shop MODE=fast", "Set a variable"),
             .init(
+                "clusterctl stack env set shop MODE=fast --apply",
+                "Set it, and give it to the tasks without the Compose files"),
+            .init(
                 "clusterctl stack env set shop --secret --as-variable DB_PASSWORD < password.txt",
                 "Set a secret for ${DB_PASSWORD} under environment"),
         ])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
-        let action = arguments.positionals[0]
+        let action = arguments.positionals[0] == "rm" ? "unset" : arguments.positionals[0]
         var rest = arguments
         let namesStack = arguments.positionals.count > 1 && !arguments.positionals[1].contains(byte: "=")
         rest.positionals = namesStack ? [arguments.positionals[1]] : []
@@ -53,7 +58,10 @@ enum StackEnv: Command {
         guard ["set", "unset", "get", "ls"].contains(action) else {
             throw arguments.usage("ACTION must be set, unset, get or ls, not '\(action)'")
         }
-        guard words.isEmpty == (action == "ls") || action == "set" && arguments.flag("env-file") else {
+        guard
+            words.isEmpty == (action == "ls")
+                || action == "set" && ["env-file", "apply"].contains(where: arguments.flag)
+        else {
             throw arguments.usage(words.isEmpty ? "missing argument NAME" : "ls takes no NAME")
         }
         guard arguments.flag("secret") || !arguments.flag("as-variable") else {
@@ -65,12 +73,20 @@ enum StackEnv: Command {
         else {
             throw arguments.usage("--service is for set, and not for --previews or --no-release")
         }
+        if arguments.flag("apply"),
+            ["get", "ls"].contains(action) || ["previews", "no-release"].contains(where: arguments.flag)
+        {
+            throw arguments.usage("--apply is for set and unset, and not for --previews or --no-release")
+        }
         let stack = try StackFileArguments.naming(rest).positionals[0]
         try StackFileArguments.checkName(stack)
         let path: WritableKeyPath<StackSettings, [String: StackSettings.Variable]> =
             arguments.flag("previews") ? \.previewVariables : \.variables
         guard action != "ls" else {
-            return try session.show(listing(try await session.engine.settings(of: stack).stack[keyPath: path]))
+            var settings = try await session.engine.settings(of: stack)
+            if arguments.flag("previews") { settings.variableStatuses = nil }
+            try session.show(listing(settings.stack[keyPath: path], settings.variableStatuses))
+            return warnOfPending(in: settings, session)
         }
         guard action != "get" else {
             let variables = try await session.engine.settings(of: stack).stack[keyPath: path]
@@ -88,6 +104,14 @@ enum StackEnv: Command {
             receivers: try await StackEdit.keys(of: arguments.values("service"), in: stack, session), path: path,
             releases: try await session.engine.releases(of: stack), arguments: arguments, session: session)
         try await change.run()
+    }
+
+    /// Names the variables whose changes the tasks do not have yet.
+    static func warnOfPending(in settings: PushSettings, _ session: Session) {
+        guard let omission = Omission(pendingVariables: settings.pendingVariables, of: settings.stack.id) else {
+            return
+        }
+        session.console.warn(of: [omission.description])
     }
 
     static func valuesOfFile(_ arguments: Arguments) throws -> [(String, String)] {
@@ -108,13 +132,16 @@ enum StackEnv: Command {
         }
     }
 
-    private static func listing(_ variables: [String: StackSettings.Variable]) -> Listing {
+    private static func listing(
+        _ variables: [String: StackSettings.Variable], _ statuses: [String: VariableUse.Status]?
+    ) -> Listing {
         Listing(
-            ["NAME": "Name", "VALUE": "Value"],
+            ["NAME": "Name", "VALUE": "Value", "STATUS": "Status"],
             rows: variables.sorted { $0.key < $1.key }.map { name, variable in
                 let object: [String: JSONValue] = [
                     "Name": .string(name), "Secret": .bool(variable.isSecret),
                     "Value": variable.isSecret ? .null : .string(variable.value),
+                    "Status": statuses?[name].map { .string($0.rawValue) } ?? .null,
                 ]
                 return .init(
                     cells: [
@@ -122,6 +149,7 @@ enum StackEnv: Command {
                         variable.isHidden
                             ? "(secret, as a variable)"
                             : variable.isSecret ? "(secret)" : Terminal.harmless(variable.value),
+                        statuses?[name]?.rawValue ?? "",
                     ],
                     object: .object(object), id: name)
             })

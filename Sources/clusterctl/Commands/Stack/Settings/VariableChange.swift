@@ -4,7 +4,7 @@ import Model
 import Platform
 import Stacks
 
-/// Stores changed variables of a stack, and deploys them if the cluster has the stack's commit or template.
+/// Stores changed variables of a stack, and deploys them with `--apply`, or if the stack comes from a commit or a template.
 struct VariableChange {
     let stack: String
     let values: [(name: String, value: String)]
@@ -18,15 +18,20 @@ struct VariableChange {
     let session: Session
 
     private var isReleased: Bool { !arguments.flag("previews") && !arguments.flag("no-release") }
+    /// Whether the kept source of a stack from files gets the variables. Commits and templates are read again instead.
+    private var appliesToFiles: Bool { arguments.flag("apply") && !isPushed && !releases.followTemplate }
     private var revision: StackRevision { StackRevision(stack: stack, arguments: arguments, session: session) }
 
     func run() async throws {
+        if arguments.flag("apply"), releases.isEmpty { throw try await StackReleases.lack(of: stack, session) }
         let former = try await session.engine.settings(of: stack)
         var edited = former
         try edit(&edited)
         let changesOverride = edited.override != former.override || !receivers.isEmpty
-        guard changesOverride || edited.stack != former.stack else {
-            return session.console.line("The variables of \(stack) are as they were")
+        let isDue = arguments.flag("apply") && (former.variableStatuses == nil || !former.pendingVariables.isEmpty)
+        guard changesOverride || edited.stack != former.stack || isDue else {
+            session.console.line("The variables of \(stack) are as they were")
+            return StackEnv.warnOfPending(in: former, session)
         }
         // Nobody may know a generated password, and the template generates another one.
         if releases.followTemplate, !arguments.flag("plan"),
@@ -37,7 +42,7 @@ struct VariableChange {
         await warnOfMissingStack()
         try await warnOfOtherReaders(former.override)
         guard !arguments.flag("plan") else {
-            if isReleased, releases.followTemplate || changesOverride {
+            if isReleased, releases.followTemplate || changesOverride || appliesToFiles {
                 return try await revision.run(reason: "env", edit: edit)
             }
             return session.console.line(
@@ -52,28 +57,55 @@ struct VariableChange {
                 _ = try await StackServiceNames.choose(receivers.map { "\(stack)_\($0)" }, of: stack, session)
             }
             try await session.engine.editSettings(of: stack, editVariables)
-            try await release(changesOverride: changesOverride)
+            do { try await release(changesOverride: changesOverride) } catch {
+                await restore(former.stack.variables, from: edited.stack.variables)
+                throw error
+            }
         }
         try await warnOfUnused()
     }
 
-    private var isPushed: Bool { releases.last { $0.state == .done }?.source != nil }
+    private var isPushed: Bool { releases.inForce?.source != nil }
 
     private func release(changesOverride: Bool) async throws {
+        let isEdit = changesOverride || appliesToFiles
+        if isEdit { try await revision.run(reason: "env", edit: editOverride) }
+        var rebuilds = isReleased && isPushed && receivers.isEmpty
+        if isPushed, arguments.flag("apply"), !rebuilds {
+            rebuilds = try await !session.engine.settings(of: stack).pendingVariables.isEmpty
+        }
+        if rebuilds {
+            try await StackRebuild.run(stack, query: [("reason", "env")], session)
+        } else if !isEdit {
+            session.console.line("Stored. \(try await outlook())")
+        }
+    }
+
+    /// Takes the stored change back after a failure, unless a release with it runs or goes on.
+    private func restore(_ former: [String: StackSettings.Variable], from new: [String: StackSettings.Variable]) async {
+        guard former != new, isReleased else { return }
         do {
-            if changesOverride { try await revision.run(reason: "env", edit: editOverride) }
-            if isReleased, isPushed, receivers.isEmpty {
-                try await StackRebuild.run(stack, query: [("reason", "env")], session)
-            } else if !changesOverride {
-                session.console.line("Stored. \(try await outlook())")
+            let later = try await session.engine.releases(of: stack).filter { $0.number > releases.last?.number ?? 0 }
+            // A rollback has the number of an earlier release as its origin.
+            if !later.contains(where: { $0.origin == $0.number && ($0.isUnderWay || $0.state == .done) }) {
+                // Tasks may have written data that depends on a new secret.
+                let kept = values.map(\.name).filter {
+                    !later.isEmpty && former[$0] == nil && new[$0]?.isSecret == true
+                }
+                try await session.engine.editSettings(of: stack) { settings in
+                    for name in values.map(\.name) + removed
+                    where !kept.contains(name) && settings.variables[name] == new[name] {
+                        settings.variables[name] = former[name]
+                    }
+                }
+                let exception = kept.isEmpty ? "" : ", except for the new \(kept.joined(separator: ", "))"
+                return session.console.warn(
+                    "The variables are as before\(exception). --no-release stores a change without deploying it")
             }
         } catch {
-            session.console.warn(
-                receivers.isEmpty
-                    ? "The change is stored, and the next release has it. If it is the cause, set the former value or unset it"
-                    : "The value is stored, but the service does not get it. Repeat the command")
-            throw error
+            // The caller reports the first failure.
         }
+        session.console.warn("The change is stored. 'clusterctl stack env ls \(stack)' shows whether the tasks have it")
     }
 
     private func edit(_ settings: inout PushSettings) throws {
@@ -104,6 +136,7 @@ struct VariableChange {
 
     /// Gives the variables to the services of `--service`, and takes removed ones from those that have got them that way.
     private func editOverride(_ settings: inout PushSettings) throws {
+        settings.appliesVariables = appliesToFiles
         for service in receivers {
             for (name, _) in values {
                 try settings.editOverride { try $0.set(["environment", name], of: service, to: "${\(name)}") }
@@ -116,10 +149,10 @@ struct VariableChange {
         }
     }
 
-    /// The names of the variables that the newest release has used; nil if it does not say.
+    /// The names of the variables that the definition in force uses; nil if it does not say.
     private func usedNames() async throws -> [String]? {
-        guard let newest = try await session.engine.releases(of: stack).last else { return nil }
-        return try await session.engine.spec(of: newest).variableNames
+        guard let release = try await session.engine.releases(of: stack).basis else { return nil }
+        return try await session.engine.spec(of: release).variableNames
     }
 
     /// A variable has one value in the whole stack, although `--service` names one receiver.
@@ -150,8 +183,12 @@ struct VariableChange {
 
     private func outlook() async throws -> String {
         let unused = try await unusedNames()
-        return unused.isEmpty || unused.count < values.count
-            ? "The next deployment has the change" : "It has no effect until the Compose files read ${\(unused[0])}"
+        guard unused.isEmpty || unused.count < values.count else {
+            return "It has no effect until the Compose files read ${\(unused[0])}"
+        }
+        return "The next deployment has the change"
+            + (releases.isEmpty || arguments.flag("previews")
+                ? "" : ". 'clusterctl stack env set \(stack) --apply' applies it now")
     }
 
     private func unusedNames() async throws -> [String] {

@@ -1,0 +1,97 @@
+package import Compose
+package import Model
+import Platform
+
+/// The values of a stack's variables that a definition was made with. Its digests are as confidential as the variables.
+package struct VariableUse: Codable, Sendable, Equatable {
+    /// Whether the services have a stored variable.
+    package enum Status: String, Codable, Sendable {
+        case applied
+        /// It was set, changed or removed after the deployment.
+        case pending
+        /// The deployment took another value from its own environment.
+        case overridden
+        /// Nothing reads it.
+        case unused
+    }
+
+    /// The names of the variables that the definition reads; sorted.
+    private var names: [String] = []
+    /// Whether it also reads any other variable, as a project without Compose files does.
+    var readsAll = false
+    /// By the names of all variables that were stored.
+    private var digests: [String: String]
+    /// See `Status.overridden`; sorted.
+    var overridden: [String] = []
+
+    init(of variables: [String: StackSettings.Variable]) { digests = variables.mapValues(Self.digest) }
+
+    mutating func add(_ read: some Sequence<String>) { names = Set(names).union(read).sorted() }
+
+    /// The names of the variables that it reads, and that have another value now or none; sorted.
+    package func pending(among variables: [String: StackSettings.Variable]) -> [String] {
+        Set(digests.keys).union(variables.keys).filter { reads($0) && digests[$0] != variables[$0].map(Self.digest) }
+            .sorted()
+    }
+
+    /// The status of each stored variable, and of each removed one that the services still have.
+    ///
+    /// - Parameter received: the names of further variables that services get. See `ReleaseSpec.variableNames`.
+    fileprivate func statuses(of variables: [String: StackSettings.Variable], received: [String]) -> [String: Status] {
+        var result = variables.mapValues { _ in Status.unused }
+        for name in names + received where result[name] != nil { result[name] = .applied }
+        for name in overridden where result[name] != nil { result[name] = .overridden }
+        for name in pending(among: variables) { result[name] = .pending }
+        return result
+    }
+
+    /// Notes that the definition has the current values of these variables.
+    mutating func take(_ taken: some Sequence<String>, from variables: [String: StackSettings.Variable]) {
+        for name in taken {
+            digests[name] = variables[name].map(Self.digest)
+            overridden.removeAll { $0 == name }
+        }
+    }
+
+    /// Adds the variables of the override. It always has their current values, while the source may have older ones.
+    func adding(override read: Set<String>, _ variables: [String: StackSettings.Variable]) -> VariableUse {
+        var use = self
+        use.take(Set(digests.keys).union(variables.keys).filter { !reads($0) }, from: variables)
+        use.add(read)
+        return use
+    }
+
+    private func reads(_ name: String) -> Bool { readsAll || names.contains(name) }
+
+    /// A secret reaches a service in another form than a plain variable does.
+    private static func digest(of variable: StackSettings.Variable) -> String {
+        Digest.mark(of: "\(variable.isSecret) \(variable.isHidden) \(variable.value)")
+    }
+
+    enum CodingKeys: String, CodingKey {
+        case names = "Names"
+        case readsAll = "ReadsAll"
+        case digests = "Digests"
+        case overridden = "Overridden"
+    }
+}
+
+extension ReleaseSpec {
+    /// Compares the stored variables with those of this release; nil if it has not noted them.
+    package func statuses(of variables: [String: StackSettings.Variable]) -> [String: VariableUse.Status]? {
+        var use = variableUse
+        // A template gets further variables through its `.env`.
+        if template != nil { use?.readsAll = true }
+        return use?.statuses(of: variables, received: variableNames ?? [])
+    }
+}
+
+extension Omission {
+    /// Names stored variables that the tasks of a stack do not have yet; nil for none.
+    package init?(pendingVariables names: [String], of stack: String) {
+        guard !names.isEmpty else { return nil }
+        self.init(
+            "the change of the \(names.count == 1 ? "variable" : "variables") \(names.joined(separator: ", "))",
+            remedy: "Run 'clusterctl stack env set \(stack) --apply'")
+    }
+}

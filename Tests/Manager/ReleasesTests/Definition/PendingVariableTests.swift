@@ -1,0 +1,109 @@
+import Compose
+import Model
+import Platform
+import Testing
+
+@testable import APIClient
+@testable import ManagerTestSupport
+@testable import Stacks
+
+/// A stored variable is pending until a release has it.
+@Suite struct PendingVariableTests {
+    private static let compose = StackUsers.compose("shop", web: #"environment: {KEY: "${KEY:-none}"}"#)
+
+    @Test(arguments: StackUsers.Way.allCases)
+    func changedVariableIsPendingUntilTheNextDeploymentAndAfterARollback(way: StackUsers.Way) async throws {
+        try await StackUsers.run { users in
+            try await users.store("KEY", "first")
+            try await users.deploy("shop", Self.compose, by: way)
+            #expect(try await users.shopSettings.variableStatuses == ["KEY": .applied])
+            for (value, pending) in [("second", ["KEY"]), ("first", []), (nil, ["KEY"]), ("second", ["KEY"])] {
+                try await users.store("KEY", value)
+                #expect(try await users.shopSettings.pendingVariables == pending)
+            }
+            try await users.deploy("shop", Self.compose, by: way)
+            #expect(try await users.shopSettings.pendingVariables == [])
+            try await users.rollBack("shop", to: 1)
+            #expect(try await users.shopSettings.pendingVariables == ["KEY"])
+        }
+    }
+
+    @Test func editNamesAPendingVariableAndLeavesIt() async throws {
+        try await StackUsers.run { users in
+            try await users.deploy("shop", Self.compose)
+            try await users.store("KEY", "new")
+            try await users.store("OTHER", "1")
+            let edit = try await users.shopDefinition { try $0.override?.set(["user"], of: "web", to: "7") }
+            #expect(try await users.deploy(definition: edit) == ["the change of the variable KEY"])
+            #expect(try users.environment("shop_web") == ["KEY=none"])
+            #expect(try await users.shopSettings.variableStatuses == ["KEY": .pending, "OTHER": .unused])
+        }
+    }
+
+    @Test func applyReadsTheFilesAgainWithTheSameShellAndEnvFile() async throws {
+        let web = #"environment: {URL: "${URL}", TAG: "${TAG}"}"# + "\n    secrets: [key, token]"
+        let files = [
+            "compose.yaml": StackUsers.compose("shop", web: web)
+                + "\nsecrets: {key: {environment: KEY}, token: {file: token.txt}}",
+            ".env": "# old: hunter1\nCLOUD=hunter2\nURL=\"db://${HOST}\"\n", "token.txt": "hunter3",
+        ]
+        try await StackUsers.run { users in
+            for (name, value) in ["HOST": "one", "KEY": "old", "TAG": "stored"] { try await users.store(name, value) }
+            let first = try await users.shopDefinition(of: files, shell: ["TAG": "shell"])
+            #expect(try await users.deploy(definition: first).first?.hasPrefix("the stored variable TAG") == true)
+            let inputs = try #require(first.source.inputs).files.values.map {
+                String(decoding: $0.bytes, as: UTF8.self)
+            }
+            #expect(inputs.count == 2 && !inputs.joined().contains("hunter"))
+            for host in ["two", "three"] {
+                try await users.store("HOST", host)
+                try await users.store("KEY", "key of \(host)")
+                let applied = try await users.shopDefinition { $0.appliesVariables = true }
+                #expect(try await users.deploy(definition: applied).isEmpty)
+                #expect(try users.environment("shop_web") == ["TAG=shell", "URL=db://\(host)"])
+                #expect(try users.shopSecret == "key of \(host)")
+            }
+            #expect(
+                try await users.shopSettings.variableStatuses == [
+                    "HOST": .applied, "KEY": .applied, "TAG": .overridden,
+                ])
+            try await users.edit("shop") { try $0.set(["user"], of: "web", to: "7") }
+            #expect(try users.environment("shop_web").last == "URL=db://three" && users.shopSecret == "key of three")
+        }
+    }
+
+    @Test func applyRefusesAVariableThatABuildReads() async throws {
+        try await StackUsers.run { users in
+            let text = StackUsers.compose("shop", web: #"build: {args: {MODE: "${MODE:-a}"}}"#)
+            try await users.deploy(definition: try await users.shopDefinition(of: ["compose.yaml": text]))
+            try await users.store("MODE", "b")
+            let error = await #expect(throws: ComposeError.self) {
+                _ = try await users.shopDefinition { $0.appliesVariables = true }
+            }
+            #expect(error?.message.contains("services.web.build") == true)
+        }
+    }
+
+    @Test func readersOfAReleaseSeeNoDigests() async throws {
+        try await StackUsers.run { users in
+            try await users.store("KEY", "short", isSecret: true)
+            try await users.deploy("shop", Self.compose)
+            let release = try #require(users.site.releases.last)
+            #expect(try await users.site.engine().spec(of: release).variableUse == nil)
+        }
+    }
+
+    @Test func releaseForEarlierManagersHasNoNewMembers() throws {
+        var settings = PushSettings(stack: StackSettings(of: "shop", at: .zero), cluster: GitSettings(at: .zero))
+        settings.override = StackOverride()
+        settings.override?.edit("services: {web: {user: a}}")
+        let members = ["VariableUse", "Inputs", "UnplacedMounts", "Originals"]
+        for tracks in [false, true] {
+            settings.tracksVariables = tracks
+            let release = try ComposeText(compose: Self.compose, settings: settings).definition(of: "shop")
+                .release(prunes: true)
+            let text = String(decoding: try JSON.encode(release), as: UTF8.self)
+            #expect(members.filter { text.contains("\"\($0)\"") } == (tracks ? members : []))
+        }
+    }
+}
