@@ -3,7 +3,7 @@ import Platform
 
 /// The objects of a cluster that a project describes, as `docker stack deploy` would make them.
 ///
-/// Releases store its JSON, which leaves out builds and notices.
+/// Releases store its JSON, which leaves out builds, notices and omissions.
 public struct Stack: Codable, Sendable {
     /// Says which stack an object belongs to.
     public static let nameLabel = StackLabel.name
@@ -36,6 +36,8 @@ public struct Stack: Codable, Sendable {
     public var services: [StackService] = []
     /// Notices for users, such as settings that a cluster does not support.
     public internal(set) var notices: [Notice] = []
+    /// The user's changes that a deployment of this stack does not apply.
+    public var omissions: [Omission] = []
     /// The bind mounts that the files name by relative paths, by their absolute ones.
     public internal(set) var relativeSources: [String: ProjectPath] = [:]
     /// Whether a release that fails is rolled back as a whole.
