@@ -44,8 +44,7 @@ struct CommitDeployment {
                 if releases.current == nil { explainVariables(of: preview, parent) }
             }
             do {
-                let basis = ReleaseSpec.Basis(settings.stack, newest: releases.last)
-                return try await TemporaryFolder.with { try await deploy(source, settings, variables, basis, in: $0) }
+                return try await TemporaryFolder.with { try await deploy(source, settings, variables, releases, in: $0) }
             } catch let error as EngineError where error.status == 412 && attempt < Retry.attempts {
                 session.console.line("\(stack) was changed during the build")
             } catch let error as EngineError where (502...504).contains(error.status) {
@@ -132,7 +131,7 @@ struct CommitDeployment {
     /// - Parameter variables: those that the commit may read.
     private func deploy(
         _ source: StackRelease.Source, _ settings: PushSettings, _ variables: [String: StackSettings.Variable],
-        _ basis: ReleaseSpec.Basis, in folder: String
+        _ releases: [StackRelease], in folder: String
     ) async throws {
         let logins = settings.stack.logins ?? [:]
         let submodules = SubmoduleSource(settings.cluster, logins: logins, loop: git.loop)
@@ -163,8 +162,11 @@ struct CommitDeployment {
             for line in dockerfile.split(byte: "\n") { session.console.line("    \(line)") }
         }
         var release = project.definition.release(prunes: true)
-        release.keepsChanges = keepsChanges ? true : nil
-        (release.source, release.reason, release.basis) = (source, reason, basis)
+        // A commit that has not worked yet is deployed as a whole.
+        if keepsChanges, releases.lastComplete != nil, releases.inForce?.source == source { release.keepsChanges = true }
+        release.source = source
+        release.reason = reason
+        release.basis = ReleaseSpec.Basis(settings.stack, newest: releases.last)
         for index in release.stack.services.indices {
             if !usesCache { release.stack.services[index].build?.isWithoutCache = true }
             if pulls { release.stack.services[index].build?.pulls = true }

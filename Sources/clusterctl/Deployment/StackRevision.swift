@@ -15,44 +15,44 @@ struct StackRevision {
     ///
     /// - Parameter edit: changes the override or the variables. It may be called again.
     func run(reason: String, edit: (inout PushSettings) throws -> Void) async throws {
-        let releases = try await session.engine.releases(of: stack)
-        guard let newest = releases.last else { throw try await StackReleases.lack(of: stack, session) }
-        guard !releases.followTemplate else {
-            let application = try await Application(installedAs: stack, session, edit: edit)
-            return try await application.withDefinition { definition in
-                let deployment = try await application.deployment(of: definition, reason: reason, arguments, session)
-                if arguments.flag("plan") {
-                    try await deployment.plan(in: session)
-                } else {
-                    try await application.run(deployment, session)
-                }
+        let timeout = try arguments.nanoseconds("timeout")
+        let isPlan = arguments.flag("plan")
+        try await Retry.whileOvertaken {
+            if !isPlan { try await session.awaitReleases(of: stack, arguments) }
+            let releases = try await session.engine.releases(of: stack)
+            guard !releases.isEmpty else { throw try await StackReleases.lack(of: stack, session) }
+            guard !releases.followTemplate else { return try await runTemplate(reason: reason, edit: edit) }
+            var release: ReleaseSpec
+            do { release = try await session.engine.edit(of: stack, reason: reason, edit) } catch let error as ComposeError {
+                throw Failure("\(error)")
+            }
+            release.timeoutNanoseconds = timeout ?? release.timeoutNanoseconds
+            let deployment = StackDeployment(release, files: .none, arguments)
+            if isPlan { try await deployment.plan(in: session) } else { try await deployment.run(in: session) }
+        }
+    }
+
+    private func runTemplate(reason: String, edit: (inout PushSettings) throws -> Void) async throws {
+        let application = try await Application(installedAs: stack, session, edit: edit)
+        try await application.withDefinition { definition in
+            let deployment = try await application.deployment(of: definition, as: .edit, reason: reason, arguments, session)
+            if arguments.flag("plan") {
+                try await deployment.plan(in: session)
+            } else {
+                try await application.run(deployment, session)
             }
         }
-        var settings = try await session.engine.settings(of: stack)
-        let basis = ReleaseSpec.Basis(settings.stack, newest: newest)
-        try edit(&settings)
-        guard let source = try await session.engine.source(of: newest) else {
-            let command =
-                newest.source == nil ? "Deploy it from its files once more" : "Run 'clusterctl stack rebuild \(stack)'"
-            throw Failure("the managers do not have the source of \(stack)", hint: "\(command), and they keep it.")
-        }
-        let former = try await session.engine.spec(of: newest)
-        var release: ReleaseSpec
-        do { release = try StackDefinition(again: source, of: former, settings: settings).release(prunes: true) } catch
-        {
-            throw Failure("\(error)")
-        }
-        release.source = former.source
-        release.basis = basis
-        release.reason = reason
-        release.keepsChanges = true
-        release.timeoutNanoseconds = try arguments.nanoseconds("timeout")
-        release.stack.rollsBack = true
-        let deployment = StackDeployment(release, files: .none, arguments)
-        if arguments.flag("plan") {
-            try await deployment.plan(in: session)
-        } else {
-            try await deployment.run(in: session)
+    }
+}
+
+extension Session {
+    /// Waits for the end of a release that is under way, before a step that starts from its result.
+    ///
+    /// - Parameter arguments: with the options of `ConvergenceWait`.
+    func awaitReleases(of stack: String, _ arguments: Arguments) async throws {
+        let limit = try arguments.nanoseconds("timeout").map { Duration.nanoseconds($0) } ?? StackRelease.defaultTimeout
+        try await engine.awaitReleases(of: stack, within: limit, on: SystemTime()) { line in
+            if !arguments.flag("quiet") { console.line(line) }
         }
     }
 }
@@ -68,9 +68,4 @@ extension PushSettings {
         do { try edit(&edited) } catch let error as ComposeError { throw Failure("\(error)") }
         override = edited
     }
-}
-
-extension [StackRelease] {
-    /// Whether the stack is an installed application.
-    var followTemplate: Bool { (current ?? last)?.template != nil }
 }

@@ -155,7 +155,7 @@ package struct ServiceRoutes: Sendable {
         let replicas = service.spec.group?.role == .before ? nil : service.spec.replicas
         // A sleeping service without a node for each task could not wake.
         let sleeps = service.isAsleep && !wanted.isEmpty && wanted.allSatisfy { $0.status.state >= .assigned }
-        let desired = service.spec.isStopped || sleeps ? 0 : replicas ?? jobs ?? UInt64(active)
+        let desired = service.spec.isStopped || service.isRestored == true || sleeps ? 0 : replicas ?? jobs ?? UInt64(active)
         return ServiceStatus(
             runningTasks: UInt64(running), desiredTasks: desired, completedTasks: UInt64(completed),
             takenPorts: takenPorts(of: service, tasks, nodes),
@@ -178,8 +178,9 @@ package struct ServiceRoutes: Sendable {
         try await api.update { transaction in
             let rules = api.rules(
                 try AccessView(transaction.snapshot, for: request), takesRoutes: request.query.flag("takeRoutes"))
-            let service = try rules.create(given.pinning(image), id: id, at: transaction.now)
+            var service = try rules.create(given.pinning(image), id: id, at: transaction.now)
                 .noting(architectures, transaction.snapshot)
+            if restores(request) { service.isRestored = true }
             try VolumeCheck(service: service, former: nil, snapshot: transaction.snapshot).checkNewMounts()
             try writer.write(service, after: nil, "created", rules, in: &transaction)
             try transaction.keep(login, of: id)
@@ -203,6 +204,11 @@ package struct ServiceRoutes: Sendable {
     }
 
     private static func isRollout(_ request: HTTPRequest) -> Bool { request.headers[rolloutField] != nil }
+
+    /// Whether a rollback writes a one-time service that must not run.
+    private func restores(_ request: HTTPRequest) -> Bool {
+        request.query.flag("restore") && Self.isRollout(request) && api.proposer.reaches(level: CommandLevel.stackBasis)
+    }
 
     /// - Returns: what the user is warned of.
     private func update(_ request: HTTPRequest) async throws -> [String] {
@@ -234,8 +240,12 @@ package struct ServiceRoutes: Sendable {
                 return ServiceWarnings.all(for: former, after: service, transaction.snapshot)
             }
             let changed = try rules.change(service, to: given.pinning(image, unlessSameAs: service.spec))
-            let kept = changed.keepingScale(of: service, setsReplicas: setsReplicas, at: transaction.now)
+            var kept = changed.keepingScale(of: service, setsReplicas: setsReplicas, at: transaction.now)
                 .noting(architectures, transaction.snapshot)
+            if restores(request) {
+                kept.isRestored = true
+                kept.jobStatus = service.jobStatus
+            }
             try VolumeCheck(service: kept, former: service, snapshot: transaction.snapshot).checkNewMounts()
             try writer.write(kept, after: service, "updated", rules, in: &transaction)
             let warnings = ServiceWarnings.all(

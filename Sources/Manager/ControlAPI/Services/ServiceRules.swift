@@ -162,10 +162,12 @@ package struct ServiceRules: Sendable {
             || spec.needsProxyNetwork && !service.spec.needsProxyNetwork
         {
             result.specVersion = service.version
+            result.isRestored = nil
             // Another number of completions goes on with the present run, and what has a schedule waits for it unless it is forced.
             let isForced = spec.taskTemplate.forceUpdate ?? 0 != service.spec.taskTemplate.forceUpdate ?? 0
             if spec.runsWhenDeployed || isForced && spec.runsWhenForced { result.jobStatus = service.jobStatus?.next }
         }
+        if !spec.runsWhenDeployed { result.isRestored = nil }
         result.spec = spec
         if worked(spec, in: service) { result.promotedVersion = result.specVersion }
         result.specBase = service.version

@@ -19,6 +19,9 @@ extension Snapshot {
         return try HTTPJSON.decode(ReleaseSpec.self, from: content.spec.bytes)
     }
 
+    /// The basis of a stack's next release; nil if it has no releases.
+    package func basis(of stack: String) throws -> StackBasis? { try StackBasis(releases(of: stack), specOf: spec) }
+
     /// Refuses to remove snapshots of a volume that a rollback has yet to restore.
     func refuseWhileRollingBack(_ record: ClusterVolume) throws(Refusal) {
         for release in indexed(StackRelease.self, by: ReleaseIndex.underWay, ReleaseIndex.underWay) {

@@ -28,8 +28,11 @@ struct ImageUpdate {
         }
         guard !due.isEmpty, releases.last?.isUnderWay != true else { return }
         do {
-            guard let base = releases.last(where: { $0.state == .done }) else {
+            guard let base = releases.inForce else {
                 throw Failure("the stack has no release that worked. Deploy it with 'clusterctl stack deploy'")
+            }
+            if let failed = releases.unfinished.first {
+                throw Failure("release \(failed.number) has left the stack half deployed. Deploy it again, or roll it back")
             }
             guard let author = snapshot.lastingAuthor(of: base) else {
                 throw Failure("the author of release \(base.number) was removed. Deploy the stack once more")
@@ -70,6 +73,7 @@ struct ImageUpdate {
     {
         let snapshot = api.snapshot
         var spec = try snapshot.spec(of: base).repeated(over: services)
+        spec.restored = api.proposer.reaches(level: CommandLevel.stackBasis) ? [] : nil
         if let changed = try spec.changes(from: await StackState.load(engine)).services.first {
             throw Failure(
                 "\(changed.service.name) was stopped or changed after release \(base.number), and an update would undo that. Start it, or deploy the stack"
@@ -143,8 +147,8 @@ extension Transaction {
         let hasBegun = release.data?.savedAt != nil
         let hasRun = try close(
             update: release, spec, because: "release \(release.number) has failed: \(failure.lines.first ?? "")")
-        let target = hasBegun ? snapshot.releases(of: release.stack).rollbackTarget : nil
-        let rollback = try? target.map { try snapshot.rollback(to: $0, after: spec) }
+        let target = snapshot.releases(of: release.stack).inForce
+        let rollback = hasBegun ? snapshot.automaticRollback(of: release, spec)?.spec : nil
         release.successor = rollback == nil ? nil : release.number + 1
         try end(release, as: .failed, failure: failure)
         guard let target, let rollback else { return }

@@ -36,7 +36,7 @@ struct SleepLoop: Sendable {
             var waits: [Duration] = []
             self = Stacks()
             for (name, services) in members.sorted(by: { $0.key < $1.key }) {
-                let release = snapshot.releases(of: name).last
+                let release = snapshot.releases(of: name).basis
                 let order = release.map { former.dependencies[$0.id] ?? SleepingStack.dependencies(in: $0, snapshot) }
                 if let release { dependencies[release.id] = order }
                 let stack = SleepingStack(name, services: services, order ?? [:], groups, snapshot)

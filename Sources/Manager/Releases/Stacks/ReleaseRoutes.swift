@@ -56,7 +56,7 @@ struct ReleaseRoutes: Sendable {
         }
         leader.get("/cluster/stacks/{name}/rollback", read) { api, request in
             let routes = try await Self(api, request)
-            let spec = try api.snapshot.rollback(to: try routes.rollbackTarget())
+            let spec = try routes.rollback(to: try routes.rollbackTarget())
             try await routes.writer.checkImages(ofRollback: spec)
             return try .json(spec.shown)
         }
@@ -124,7 +124,7 @@ struct ReleaseRoutes: Sendable {
     }
 
     private func rollback(to target: StackRelease) throws -> ReleaseSpec {
-        var spec = try api.snapshot.rollback(to: target)
+        var spec = try api.snapshot.rollback(to: target, restores: writer.restores)
         spec.timeoutNanoseconds = request.query["timeout"].flatMap { Int64($0) } ?? spec.timeoutNanoseconds
         return spec
     }
@@ -186,7 +186,7 @@ struct ReleaseRoutes: Sendable {
     }
 
     private func planRollback() async throws -> ReleasePlan {
-        let spec = try api.snapshot.rollback(to: try rollbackTarget())
+        let spec = try rollback(to: try rollbackTarget())
         try writer.checkRights(to: spec)
         try await writer.checkImages(ofRollback: spec)
         return try await ReleasePlan(ofRollback: spec, writer.engine)

@@ -35,6 +35,9 @@ struct ReleaseWriter: Sendable {
 
     private var keepsOwners: Bool { api.proposer.reaches(level: CommandLevel.stackOwners) }
 
+    /// Whether all managers know `ReleaseSpec.restored` and the members that came with it.
+    var restores: Bool { api.proposer.reaches(level: CommandLevel.stackBasis) }
+
     /// - Parameters:
     ///   - origin: for a rollback, the release that it returns to.
     ///   - record: for a stack that comes back from a backup.
@@ -49,19 +52,27 @@ struct ReleaseWriter: Sendable {
         try await Self.answering {
             try given.validate(as: stack)
             try checkRights(to: given)
-            if origin == nil { try continueNewest(in: &spec) } else { try await checkImages(ofRollback: spec) }
+            if origin == nil { try continueBasis(in: &spec) } else { try await checkImages(ofRollback: spec) }
             try checkBasis(of: spec, isRollback: origin != nil, in: api.snapshot)
         }
-        let changes = try await check(spec)
+        let check = try await check(spec)
+        let changes = check.changes
+        spec.changed = changes.services.map(\.service.name)
+        if restores, spec.keepsChanges == true, let basis = try api.snapshot.basis(of: stack) {
+            spec.noteReplacedSpecs(in: check.state, after: basis.spec)
+            spec.incomplete = basis.incompleteRelease(after: spec)
+        }
         lines += try await SourceRelay(api: api).keepSource(of: &spec, if: keepsOwners).map {
             .init($0, isWarning: true)
         }
         _ = try Transaction.stored(spec)
         if planData == nil, let newest = api.snapshot.releases(of: stack).last, try isSame(newest, as: spec, changes) {
-            try await api.update { try $0.renewDefinition(of: newest, by: spec) }
+            try await api.update { transaction in
+                try checkBasis(of: spec, isRollback: origin != nil, in: transaction.snapshot)
+                try transaction.renewDefinition(of: newest, by: spec)
+            }
             return try .json(ReleaseProgress(newest, lines: lines))
         }
-        spec.changed = changes.services.map(\.service.name)
         lines += try await create(changes.files, of: spec)
         let images = keepsOwners ? await ImageClaims(api: api, view: try api.view(for: request)).ofRelease(spec) : []
         let release = try await api.update { transaction in
@@ -87,10 +98,8 @@ struct ReleaseWriter: Sendable {
     }
 
     /// Has the changes of a release tried on a copy of the state.
-    func check(_ spec: ReleaseSpec) async throws -> StackChanges {
-        try await Self.answering {
-            try await StackCheck.passed(by: spec, engine) { try spec.changes(from: $0) }.changes
-        }
+    func check(_ spec: ReleaseSpec) async throws -> StackCheck {
+        try await Self.answering { try await StackCheck.passed(by: spec, engine) { try spec.changes(from: $0) } }
     }
 
     /// Turns the errors of the code that clients share into answers of the API.
@@ -114,10 +123,15 @@ struct ReleaseWriter: Sendable {
         return lines.withLock { $0 }
     }
 
-    /// Adds what the newest release has and clients cannot send. Earlier clients do not keep protections themselves.
-    private func continueNewest(in spec: inout ReleaseSpec) throws {
+    /// Adds what the release in force has and clients cannot send. Earlier clients do not keep protections themselves.
+    private func continueBasis(in spec: inout ReleaseSpec) throws {
         let snapshot = api.snapshot
-        guard let former = try snapshot.releases(of: stack).last.map(snapshot.spec) else { return }
+        spec.restored = restores ? [] : nil
+        spec.replacedSpecs = nil
+        spec.incomplete = nil
+        guard let basis = try snapshot.basis(of: stack) else { return }
+        let former = basis.spec
+        spec.avoidWithdrawnImages(since: basis, present: snapshot.services(of: stack))
         spec.keepProtections(of: snapshot.services(of: stack), since: former)
         spec.restartDependents(ofNewImagesAmong: snapshot.services(of: stack))
         guard spec.keepsChanges == true else { return }
@@ -182,6 +196,7 @@ struct ReleaseWriter: Sendable {
             && (!spec.prunes || changes.leftOver.isEmpty)
             && former.template?.summary == spec.template?.summary && release.source == spec.source
             && release.digest == spec.digest && former.unresolved == spec.unresolved
+            && release.incomplete == spec.incomplete
             && api.snapshot.lastingAuthor(of: release) != nil
     }
 
@@ -231,12 +246,15 @@ extension Transaction {
     fileprivate mutating func renewDefinition(of release: StackRelease, by spec: ReleaseSpec) throws {
         guard snapshot.releases(of: release.stack).last == release, var content = get(ReleaseContent.self, release.id)
         else { return }
-        var renewed = try snapshot.spec(of: release)
+        let former = try snapshot.spec(of: release)
+        var renewed = former
         renewed.takeDefinition(of: spec)
         renewed.stack.files = spec.stack.files
         guard case let bytes = try Self.stored(renewed), bytes != content.spec.bytes else { return }
         content.spec = Base64Bytes(bytes)
         try put(content)
+        // No release is added, so the version of the settings tells a concurrent edit that its basis is gone.
+        if former.override != renewed.override, let settings = get(StackSettings.self, release.stack) { try put(settings) }
         var changed = release
         changed.sourceID = spec.keptSource?.id
         if changed != release { try put(changed) }

@@ -53,7 +53,7 @@ struct SourceRelay {
     func keepSource(of spec: inout ReleaseSpec, if isKept: Bool) async throws -> [String] {
         guard isKept, let source = spec.sourceContent else { return [] }
         let (snapshot, stack) = (api.snapshot, spec.stack.name)
-        if let former = try snapshot.releases(of: stack).last.map(snapshot.spec),
+        if let former = try snapshot.releases(of: stack).basis.map(snapshot.spec),
             (try? await self.source(of: former)) == source
         {
             spec.keptSource = former.keptSource

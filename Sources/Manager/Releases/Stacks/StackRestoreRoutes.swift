@@ -29,8 +29,10 @@ struct StackRestoreRoutes {
         let write = RouteRights.write(.service, .byLabels, reach: .possible)
         leader.post("/cluster/stacks/{name}/restore/plan", write.unaudited) { api, request in
             let routes = try await Self(ReleaseWriter(api, request))
-            let changes = try await routes.writer.check(try routes.release())
-            return try .json(StackRestore(backupID: routes.backup.id, services: changes.services.map(\.service.name)))
+            let changes = try await routes.writer.check(try routes.release()).changes
+            var plan = StackRestore(backupID: routes.backup.id, services: changes.services.map(\.service.name))
+            plan.failedRelease = routes.saved.releases(of: routes.stack).unfinished.first?.number
+            return try .json(plan)
         }
         leader.post("/cluster/stacks/{name}/restore", write) { try await Self(ReleaseWriter($0, $1)).restore() }
     }
@@ -63,13 +65,14 @@ struct StackRestoreRoutes {
     private func release() throws -> ReleaseSpec {
         let (secrets, configs, networks) = (saved.all(Secret.self), saved.all(Config.self), saved.all(Network.self))
         let services = saved.services(of: stack)
-        let state = StackState(services: services, networks: networks)
-        let newest = saved.releases(of: stack).last { $0.state == .done }
-        var spec = try ReleaseSpec(
-            asRunning: stack, after: try newest.map(saved.spec), isDone: true, takesAll: true, in: state)
+        var state = StackState(services: services, networks: networks)
+        state.tasks = services.flatMap { saved.tasks(ofService: $0.id) }
+        var spec = try ReleaseSpec(asRunning: stack, after: try saved.basis(of: stack), takesAll: true, in: state)
         spec.stack.define(networks: networks, files: [.secret: secrets.map(\.spec), .config: configs.map(\.spec)])
-        spec.spared.removeAll { name in services.contains { $0.name == name } }
-        spec.stack.services.removeAll { spec.spared.contains($0.name) }
+        // Services without an image did not exist, or are one-time services of which no definition has worked.
+        let images = spec.images
+        spec.stack.services.removeAll { images[$0.name] == nil }
+        spec.spared = []
         let keys = Set(spec.stack.services.map(\.key))
         for (index, service) in spec.stack.services.enumerated() {
             spec.stack.services[index].dependencies = service.dependencies.filter { keys.contains($0.key) }

@@ -43,20 +43,26 @@ enum StackUpgradeRoutes {
         }
         try view.checkOwner(of: stack)
         let findings = try await findings(writer)
-        let (snapshot, state) = (
-            api.snapshot, try await ReleaseWriter.answering { try await StackState.load(writer.engine) }
-        )
-        let newest = snapshot.releases(of: stack).last
-        var spec = try ReleaseSpec(
-            asRunning: stack, after: try newest.map(snapshot.spec), isDone: newest?.state == .done, takesAll: false,
-            in: state)
+        let snapshot = api.snapshot
+        var state = try await ReleaseWriter.answering { try await StackState.load(writer.engine) }
+        state.tasks = snapshot.services(of: stack).flatMap { snapshot.tasks(ofService: $0.id) }
+        let basis = try snapshot.basis(of: stack)
+        var spec = try ReleaseSpec(asRunning: stack, after: basis, takesAll: false, in: state)
         let builds = Dictionary(findings.compactMap { service, row in row.digest.map { (service.name ?? "", $0) } }) {
             $1
         }
-        spec.take(builds: builds)
+        // A one-time service that is withheld may have another tag than its definition.
+        let present = state.services.byName
+        let taken = Set(
+            spec.stack.services.filter { service in
+                guard builds[service.name] != nil, let running = present[service.name]?.spec else { return false }
+                return running.pinnedImage.familiarName == service.spec.pinnedImage.familiarName
+            }.map(\.name))
+        spec.take(builds: builds.filter { taken.contains($0.key) })
+        spec.spared.removeAll { taken.contains($0) && present[$0]?.spec.isStopped == false }
         spec.restartUnpinned(among: builds, in: state)
         spec.reason = builds.isEmpty ? "as running" : "upgrade"
-        spec.basis = ReleaseSpec.Basis(snapshot.get(StackSettings.self, stack), newest: newest)
+        spec.basis = ReleaseSpec.Basis(snapshot.get(StackSettings.self, stack), newest: basis?.releases.last)
         spec.stack.rollsBack = true
         let places = StackPlaces(of: stack, BackupSelection(snapshot))
         let hasBackups = snapshot.backupConfiguration?.settings.isEnabled == true

@@ -51,71 +51,10 @@ extension Snapshot {
                 + "'\(rollback.dataRollbackCommand)', or accept the data with 'clusterctl stack start \(stack)'")
     }
 
-    /// The release that returns a stack to an earlier one.
-    ///
-    /// - Parameter failed: the release whose failure is the cause; nil if a user asks for it.
-    func rollback(to target: StackRelease, after failed: ReleaseSpec? = nil) throws -> ReleaseSpec {
-        let later = try releases(of: target.stack).filter { $0.number > target.number }.flatMap {
-            try spec(of: $0).stack.services.map(\.name)
-        }
-        let present = services(of: target.stack)
-        var earlier = try spec(of: target)
-        let completed = present.filter { hasCompleted($0, in: target) || isFailing($0, afterWorkOf: earlier) }
-        earlier.completedServices = Set(completed.compactMap(\.name))
-        var rollback = earlier.restoring(number: target.number, after: Set(later), present: present)
-        if let failed { rollback = try rollback.undoing(failed) }
-        let groups = ServiceGroups(self)
-        for service in present where !service.spec.taskTemplate.mountedImages.isEmpty {
-            let main = groups.main(of: service.id).flatMap { get(Service.self, $0) } ?? service
-            if hasMoved(main, since: target, earlier) { rollback.keepSentFiles(of: service.spec) }
-        }
-        rollback.keepAllProtections(of: present, isAutomatic: failed != nil)
-        return rollback
-    }
-
-    /// Whether the data that a service had in a release has come to its node later. That node may lack the files of the project.
-    private func hasMoved(_ service: Service, since release: StackRelease, _ spec: ReleaseSpec) -> Bool {
-        let first = firstTask(of: service)
-        let records = volumes(boundTo: first.slotName)
-        guard !records.isEmpty, records.allSatisfy({ $0.createdAt > release.endedAt ?? release.updatedAt }) else {
-            return false
-        }
-        let names = spec.stack.services.flatMap {
-            Service(id: $0.name, createdAt: .zero, spec: $0.spec).example(slot: first.slot).localVolumeNames(
-                nodeID: "", nil)
-        }
-        return records.contains { $0.volume.owner != nil || names.contains($0.volume.name) }
-    }
-
-    /// Whether a service was a one-time service in a release, and has not become a server since.
-    private func hasCompleted(_ service: Service, in release: StackRelease) -> Bool {
-        let tasks = tasks(ofService: service.id).sorted { $0.createdAt < $1.createdAt }
-        let end = release.endedAt ?? release.updatedAt
-        // The release may be a rollback that has left a failed task. The history of tasks is shorter than that of releases.
-        let task = tasks.last { $0.createdAt <= end && $0.status.state != .failed } ?? tasks.first
-        guard let task, let last = tasks.last else { return false }
-        return task.hasDoneItsWork && last.isFinished
-    }
-
-    /// Whether a service without `restart` keeps failing, and has completed with the program and variables that it has in a release.
-    private func isFailing(_ service: Service, afterWorkOf release: ReleaseSpec) -> Bool {
-        guard !ComposeLifetime.failedAttempts(of: service, self).isEmpty,
-            let spec = release.stack.services.first(where: { $0.name == service.name })?.spec,
-            ComposeLifetime.mayRunOnce(spec),
-            let wanted = spec.taskTemplate.containerSpec
-        else { return false }
-        let image = release.images[service.name ?? ""].map { PinnedImage($0.name) } ?? spec.pinnedImage
-        return tasks(ofService: service.id).contains { task in
-            guard task.isFinal == true, task.hasDoneItsWork, let done = task.spec.containerSpec else { return false }
-            let ran = PinnedImage(done.image)
-            return ran.familiarName == image.familiarName && (image.digest == nil || ran.digest == image.digest)
-                && [done.command, done.args, done.env] == [wanted.command, wanted.args, wanted.env]
-        }
-    }
-
-    /// The override of a stack, which its newest release has.
+    /// The override of a stack. That of a release which has failed does not count.
     func override(of stack: String) throws -> StackOverride? {
-        try releases(of: stack).last.flatMap { try spec(of: $0).override }
+        let releases = releases(of: stack)
+        return try (releases.current ?? releases.last).flatMap { try spec(of: $0).override }
     }
 }
 
@@ -137,6 +76,7 @@ extension Transaction {
         (release.author, release.tokenID, release.source) = (author.name, author.tokenID, spec.source)
         release.template = spec.template.map { String($0.summary.id.prefix(255)) }
         release.origin = origin ?? release.number
+        release.incomplete = spec.incomplete
         let labels = spec.stack.services.map { $0.spec.labels ?? [:] }
         release.labels = (labels.first ?? [:]).filter { label in labels.allSatisfy { $0[label.key] == label.value } }
         let services = spec.stack.services
@@ -167,7 +107,7 @@ extension Transaction {
             release.hazards = hazards.isEmpty ? nil : hazards.prefix(Self.hazardLimit).map { String($0.prefix(300)) }
         }
         // They would repeat the work of the undone release for ever.
-        for name in spec.spared where spec.completedServices.contains(name) {
+        for name in spec.sparedOneTimeServices {
             for service in snapshot.named(Service.self, name) {
                 try ComposeLifetime.endAttempts(of: service, in: &self)
             }
@@ -181,9 +121,9 @@ extension Transaction {
             }
             try end(former, as: .replaced)
         }
-        // The last one that worked stays, so that a rollback is possible after any number of failures.
-        let working = earlier.last { $0.state == .done }
-        for old in earlier.dropLast(StackRelease.limit - 1) where old.number != working?.number { try remove(old) }
+        // These stay, so that a rollback and an edit are possible after any number of failures and edits.
+        let needed = [earlier.inForce?.number, earlier.lastComplete?.number, earlier.inForce?.incomplete, spec.incomplete]
+        for old in earlier.dropLast(StackRelease.limit - 1) where !needed.contains(old.number) { try remove(old) }
         return release
     }
 

@@ -18,6 +18,10 @@ extension Stack {
         rollsBack = try Self.rollsBack(settings["x-martlet"]?["failure_action"])
         var own = SettingTaker(settings["x-martlet"], "x-martlet", at: settings.place)
         savesData = try own.flag("save_data")
+        timeoutNanoseconds = try own.nanoseconds("timeout")
+        guard timeoutNanoseconds ?? 1 > 0 else {
+            throw ComposeError("x-martlet.timeout must be longer than zero", at: settings["x-martlet"]?["timeout"]?.place)
+        }
         ignoresUnsupported = try own.flag("ignore_unsupported") ?? false
         var sources = sources
         sources.variable = { [outer = sources.variable] in outer($0) ?? project.variables[$0] }

@@ -1,6 +1,13 @@
 package import Model
 import Platform
 
+extension StackService {
+    fileprivate static let adoptedPlace = Place(file: "cluster", line: 0)
+
+    /// Whether a release has taken it from the cluster, and not from its source.
+    package var isAdopted: Bool { place == Self.adoptedPlace }
+}
+
 /// Stacks from what a cluster has, for releases without files.
 extension Stack {
     /// A stack without objects.
@@ -11,7 +18,7 @@ extension Stack {
     /// - Parameter spec: with networks, secrets and configs by their names.
     package mutating func adopt(_ spec: ServiceSpec) {
         let key = spec.name?.after(bytes: name + "_").map(String.init) ?? spec.name ?? ""
-        services.append(StackService(key: key, place: Place(file: "cluster", line: 0), spec: spec))
+        services.append(StackService(key: key, place: StackService.adoptedPlace, spec: spec))
     }
 
     /// Makes the stack create its own networks, secrets and configs as these are.

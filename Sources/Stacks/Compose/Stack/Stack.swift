@@ -44,6 +44,8 @@ public struct Stack: Codable, Sendable {
     public var rollsBack = false
     /// True if a release that changes an image first backs up the data that has no snapshots.
     public var savesData: Bool?
+    /// `x-martlet.timeout`: the limit of each wait of a release, in nanoseconds. The release stores it.
+    public var timeoutNanoseconds: Int64?
     /// Whether a new stack is accepted with notices that have `divertsData`.
     public var ignoresUnsupported = false
     /// By kind and name: `network shop_back`.

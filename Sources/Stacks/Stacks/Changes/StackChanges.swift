@@ -17,6 +17,11 @@ package struct StackChanges {
         package var differences: [SpecDifference]
         /// Updates to make first. Each takes ports that this service needs from one that is changed later.
         package var portHandovers: [ServiceChange] = []
+        /// Whether a rollback writes it without running it.
+        package var isRestored = false
+
+        /// What happens to a service that `isRestored`.
+        package static let restoredText = "is restored, and does not run"
 
         /// The reason for a change without differences.
         package var rerunText: String {
@@ -30,6 +35,13 @@ package struct StackChanges {
             let isLookup = spec.namesImage(among: [former.pinnedImage.familiarName]) && !spec.namesImage(among: built)
             return spec.taskTemplate.forceUpdate != former.taskTemplate.forceUpdate
                 || differences.contains { $0.replacesTasks && !(isLookup && $0.path.hasSuffix(".Image")) }
+        }
+
+        fileprivate mutating func restore() {
+            isRestored = true
+            guard let existing, existing.isRestored != true else { return }
+            // This outdates all its tasks, so that it runs when the withdrawn definition is deployed again.
+            spec.taskTemplate.forceUpdate = (existing.spec.taskTemplate.forceUpdate ?? 0) &+ 1
         }
 
         /// Whether the service has a port now that is in the way of this one, and gives it up.
@@ -82,11 +94,12 @@ package struct StackChanges {
     /// - Parameters:
     ///   - built: the names of the images that the deployment has built.
     ///   - restartsDependents: false for a stored release, which has these restarts among its `reruns`.
+    ///   - restoring: see `ReleaseSpec.restored`.
     ///   - resolvesImages: whether the cluster is to look up the image of a service again.
     /// - Throws: `Failure` where something is missing or cannot be changed.
     package init(
         _ stack: Stack, from state: StackState, built: Set<String> = [], restartsDependents: Bool = true,
-        resolvesImages: (StackService) -> Bool = { _ in false }
+        restoring: Set<String> = [], resolvesImages: (StackService) -> Bool = { _ in false }
     ) throws {
         let (objects, byName) = (ObjectNames(state), state.services.byName)
         for network in stack.networks {
@@ -110,6 +123,9 @@ package struct StackChanges {
             try Self.at(service.place) {
                 try add(service, existing, objects, &ports, resolvesImage: resolvesImage, isForced: isForced)
             }
+        }
+        for index in services.indices where restoring.contains(services[index].service.name) {
+            services[index].restore()
         }
         StackPorts.addHandovers(to: &services)
         let names = Set(stack.services.compactMap(\.spec.name))

@@ -12,6 +12,8 @@ package struct StackState: Sendable {
     package var services: [Service] = []
     /// IDs of the stack's services whose tasks are replaced although nothing differs, for example because all have failed.
     package var failed: Set<String> = []
+    /// The tasks of the stack's services that may run only once. Empty unless the caller has read them.
+    package var tasks: [ClusterTask] = []
     /// The stack's releases, the oldest first; nil if the managers keep none.
     package var releases: [StackRelease]?
 
@@ -37,21 +39,7 @@ package struct StackState: Sendable {
         guard !suspects.isEmpty, let readings = try? await ServiceReading.load(suspects, of: stack, engine) else {
             return state
         }
-        // Tasks that have completed must not run twice, so one of them prevents the repetition.
-        state.failed = Set(
-            suspects.filter { id in
-                guard let reading = readings[id] else { return false }
-                let lines = reading.convergence().lines
-                // No program has failed if tasks were only rejected, for example during the outage of a registry.
-                let ends = Set(reading.tasks.map(\.status.state).filter(\.isTerminal)).subtracting([.shutdown])
-                if reading.service.isPaused, reading.service.updateStatus?.awaitsPromotion != true, ends == [.rejected]
-                {
-                    return true
-                }
-                let wasRolledBack = reading.tasks.contains { $0.isFinal == true && !$0.hasDoneItsWork }
-                return (reading.service.mayHaveGivenUp || wasRolledBack) && !lines.isEmpty
-                    && lines.allSatisfy(\.hasFailed)
-            })
+        state.failed = Set(suspects.filter { readings[$0].map(OneTimeServices.runsAgain) == true })
         return state
     }
 
@@ -91,20 +79,6 @@ package struct StackState: Sendable {
 
 extension [Service] {
     package var byName: [String: Service] { Dictionary(map { ($0.name ?? "", $0) }) { first, _ in first } }
-}
-
-extension Service {
-    /// Whether no task runs, restarts are limited, and it is a deployment that starts the tasks.
-    fileprivate var mayHaveGivenUp: Bool {
-        let policy = spec.taskTemplate.restartPolicy
-        let isLimited = policy?.condition == RestartPolicy.Condition.none || (policy?.maxAttempts ?? 0) > 0
-        return serviceStatus?.runningTasks == 0 && isLimited && !spec.waitsForTrigger && spec.group == nil
-    }
-}
-
-extension ServiceSpec {
-    /// Whether a schedule or a command starts the job, and not a deployment.
-    var waitsForTrigger: Bool { ["martlet.schedule", "martlet.job.parameters"].contains { labels?[$0] != nil } }
 }
 
 extension FileKind {

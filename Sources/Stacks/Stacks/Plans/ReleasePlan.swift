@@ -58,7 +58,10 @@ package struct ReleasePlan: Codable, Sendable {
     package init(ofRollback spec: ReleaseSpec, _ engine: EngineClient) async throws {
         hazards = await engine.hazards(
             of: spec, over: try await engine.services(inStack: spec.stack.name), returnsData: false)
-        _ = try await plan(spec, engine) { try spec.changes(from: $0) }
+        let changes = try await plan(spec, engine) { try spec.changes(from: $0) }
+        warnings += (changes?.services ?? []).filter(\.isRestored).map {
+            PlanMessage("service \($0.service.key) \(StackChanges.ServiceChange.restoredText)")
+        }
     }
 
     /// Gives the relative paths of a text their volumes. A text has no files to fill them with.

@@ -6,6 +6,8 @@ package import Model
 /// A release with what it keeps of the running stack, and what its user must know of that.
 package struct Continuation {
     package var release: ReleaseSpec
+    /// Warnings that come before all else: that the stack is half deployed.
+    package var notes: [String] = []
     /// See `ReleaseSpec.hazards`.
     package var hazards: [String] = []
     /// See `ReleaseSpec.changesSetBack`.
@@ -40,17 +42,21 @@ extension EngineClient {
     package func continuation(of given: ReleaseSpec) async throws -> Continuation {
         var result = Continuation(release: given)
         try await result.release.stack.keepUpdatedImages(self)
-        let state = try await StackState.load(self)
-        if state.services(of: given.stack.name).isEmpty { try given.stack.checkSupport() }
-        let newest = try await releasesIfKept(of: given.stack.name)?.last
-        var former: ReleaseSpec?
-        if let newest { former = try await spec(of: newest) }
-        try result.release.continuing(former, isDone: newest?.state == .done, in: state)
-        if let former, newest?.state == .done, given.keepsChanges != true {
-            result.setBack = try result.release.changesSetBack(since: former, in: state)
+        var state = try await StackState.load(self)
+        let present = state.services(of: given.stack.name)
+        if present.isEmpty { try given.stack.checkSupport() }
+        let basis = try await basis(of: given.stack.name)
+        if let basis, given.keepsChanges == true {
+            let doubtful = basis.touched.union(basis.spec.spared)
+            state.tasks = try await taskHistory(of: present.filter { doubtful.contains($0.name ?? "") })
+            result.notes = [basis.releases.halfDeployedNote].compactMap(\.self)
         }
-        result.refreshed = result.release.servicesToRefresh(after: former, in: state)
-        result.hazards = await hazards(of: result.release, over: state.services(of: given.stack.name))
+        try result.release.continuing(basis, in: state)
+        if let basis, given.keepsChanges != true {
+            result.setBack = try result.release.changesSetBack(since: basis, in: state)
+        }
+        result.refreshed = result.release.servicesToRefresh(after: basis, in: state)
+        result.hazards = await hazards(of: result.release, over: present)
         return result
     }
 
@@ -70,11 +76,6 @@ extension EngineClient {
 extension EngineError {
     /// Whether the managers lack the route, or do not all support it. Older ones answer a token with 403 for an unknown route.
     package var isUnknownCall: Bool { [403, 404, 405, 501].contains(status) }
-}
-
-extension [StackRelease] {
-    /// The newest release that runs or is about to.
-    package var current: StackRelease? { last { $0.state == .done || $0.isUnderWay } }
 }
 
 extension Stack {

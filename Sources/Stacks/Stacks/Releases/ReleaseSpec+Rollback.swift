@@ -8,36 +8,60 @@ extension ReleaseSpec {
     /// - Parameters:
     ///   - later: the names of the services of all later releases. Those that this release lacks are removed.
     ///   - present: the services that the stack has now.
-    package func restoring(number: Int, after later: Set<String>, present: [Service]) -> ReleaseSpec {
+    ///   - oneTime: the names of this release's one-time services.
+    package func restoring(number: Int, after later: Set<String>, present: [Service], oneTime: Set<String>)
+        -> ReleaseSpec
+    {
         var rollback = ReleaseSpec(stack, prunes: true)
         rollback.stack.rollsBack = false
-        rollback.completedServices = completedServices
-        let known = later.union(stack.services.map(\.name))
-        rollback.spared = oneTimeServices + present.compactMap(\.name).filter { !known.contains($0) }
+        let (own, existing) = (Set(stack.services.map(\.name)), Set(present.compactMap(\.name)))
+        // An edit leaves out what a failed release has not created, and a migration that has never worked. So does the return to it.
+        let undeployed = spared.filter { name in
+            own.contains(name)
+                ? images[name] == nil && (oneTime.contains(name) || !existing.contains(name)) : existing.contains(name)
+        }
+        rollback.spared = existing.subtracting(own).subtracting(later).union(undeployed).sorted()
         rollback.images = images.mapValues { Image(name: $0.name) }
         rollback.takeDefinition(of: self)
+        rollback.incomplete = incomplete
         rollback.timeoutNanoseconds = timeoutNanoseconds
         rollback.reason = "rollback to \(number)"
         return rollback
     }
 
-    /// The rollback of a release that has failed: with the digests that ran before it, and with the changes by hand that it had kept.
-    package func undoing(_ failed: ReleaseSpec) throws -> ReleaseSpec {
-        var rollback = self
-        if failed.keepsChanges == true {
-            try rollback.keepChanges(in: failed.stack.services.map(\.spec), since: failed)
-        }
-        guard failed.keepsChanges == true || failed.automatic != nil else { return rollback }
-        for service in rollback.stack.services {
+    /// Turns this rollback into that of a failed edit, upgrade or automatic update, which returns the services to how they ran before.
+    package mutating func undo(_ failed: ReleaseSpec, present: [Service]) throws {
+        if failed.keepsChanges == true { try undoChanges(of: failed, present: present) }
+        guard failed.keepsChanges == true || failed.automatic != nil else { return }
+        for service in stack.services {
             guard let image = failed.images[service.name].map({ $0.former ?? $0.name }) else { continue }
             var spec = service.spec
             if PinnedImage(image).familiarName != spec.pinnedImage.familiarName {
                 spec.taskTemplate.containerSpec?.image = image
             }
-            rollback.replace(spec)
-            rollback.images[service.name] = Image(name: image)
+            replace(spec)
+            images[service.name] = Image(name: image)
         }
-        return rollback
+    }
+
+    private mutating func undoChanges(of failed: ReleaseSpec, present: [Service]) throws {
+        let (before, after) = (definedSpecs, failed.definedSpecs)
+        var created: Set<String> = []
+        for service in failed.stack.services {
+            let name = service.name
+            if let replaced = failed.replacedSpecs?[name] {
+                if before[name] == nil { stack.adopt(replaced) } else { replace(replaced) }
+            } else if let before = before[name], let after = after[name] {
+                // Managers before `CommandLevel.stackBasis` keep no `replacedSpecs`.
+                let isChanged = failed.changed.contains(name)
+                replace(isChanged ? try service.spec.applying(changesFrom: after, to: before) : service.spec)
+                if failed.images[name] == nil, failed.spared.contains(name) { images[name] = nil }
+            } else if failed.changed.contains(name), failed.images[name]?.former == nil {
+                created.insert(name)
+            }
+        }
+        let own = stack.services.map(\.name)
+        spared = Set(present.compactMap(\.name)).subtracting(own).subtracting(created).union(failed.spared).sorted()
     }
 
     /// Keeps the files that were sent to a running service, where this release mounts read-only paths of a node.
@@ -58,31 +82,33 @@ extension ReleaseSpec {
 
     /// The same rollback for a stack whose data returns too.
     ///
-    /// Its jobs return as well. A migration that stayed as the undone release has it would not run at the next deployment of that
-    /// release, although the data needs it again.
+    /// It spares no one-time service, even if these then run. A migration that stayed as the undone release has it would not run at the
+    /// next deployment of that release, although the data needs it again.
     package var withData: ReleaseSpec {
         var rollback = self
-        rollback.spared.removeAll(where: oneTimeServices.contains)
+        rollback.spared.removeAll(where: sparedOneTimeServices.contains)
+        rollback.sparedOneTimeServices = []
         rollback.reason += " with data"
         return rollback
     }
 
-    /// The names of the services that do their work once for each change, such as migrations. A rollback does not run them again.
-    package var oneTimeServices: [String] {
-        let awaited = Set(stack.services.flatMap { $0.dependencies.filter { $0.value == .completed }.keys })
-        return stack.services.filter { service in
-            // Members of a group run whenever the tasks of their main service start.
-            service.spec.group == nil && !service.spec.waitsForTrigger
-                && (service.spec.isJob || awaited.contains(service.key) || completedServices.contains(service.name))
-        }.map(\.name)
-    }
-}
-
-extension [StackRelease] {
-    /// The release that a rollback returns to: the last one that worked. If that is the newest, the last one with other settings or
-    /// images. For the releases of one stack, the oldest first.
-    package var rollbackTarget: StackRelease? {
-        guard let newest = last else { return nil }
-        return last { $0.state == .done && (newest.state != .done || $0.digest != newest.digest) }
+    /// Keeps a deployment without builds from running a withdrawn image. A rollback before `CommandLevel.stackBasis` leaves that image
+    /// in a one-time service, and a deployment keeps the digest that a service has.
+    package mutating func avoidWithdrawnImages(since basis: StackBasis, present: [Service]) {
+        guard basis.releases.last(where: { $0.isRollback || $0.state == .failed })?.isRollback == true,
+            basis.unfinished.isEmpty, source == nil, !images.values.contains(where: \.isBuilt)
+        else { return }
+        for service in present {
+            guard let name = service.name, basis.spec.spared.contains(name), !spared.contains(name),
+                service.spec.isJob || service.spec.mayStayComplete,
+                let wanted = basis.spec.images[name].map({ PinnedImage($0.name) }), wanted.digest != nil,
+                let image = images[name], !image.isRefreshed, case let kept = PinnedImage(image.name),
+                kept.familiarName == wanted.familiarName, kept.digest != wanted.digest,
+                kept.digest == service.spec.pinnedImage.digest
+            else { continue }
+            images[name]?.name = wanted.description
+            // Without `former`, the client has found nothing to change in it.
+            if image.former == nil { spared.append(name) }
+        }
     }
 }

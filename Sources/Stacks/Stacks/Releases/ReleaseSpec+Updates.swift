@@ -11,6 +11,7 @@ extension ReleaseSpec {
         spec.reruns = [:]
         spec.basis = nil
         spec.keepsChanges = nil
+        spec.replacedSpecs = nil
         spec.images = images.mapValues { Image(name: $0.name, former: $0.name) }
         for service in present {
             let (name, running) = (service.name ?? "", service.spec.pinnedImage)
@@ -63,14 +64,15 @@ extension ReleaseSpec {
 
     /// The running services whose tags a deployment asks about although the files have not changed: those with `pull_policy: always`,
     /// and those that an earlier release got no answer for.
-    func servicesToRefresh(after former: ReleaseSpec?, in state: StackState) -> [Service] {
+    func servicesToRefresh(after basis: StackBasis?, in state: StackState) -> [Service] {
+        let earlier = basis.map { [$0.spec] + (isEdit ? [] : $0.unfinished) } ?? []
+        let unresolved = earlier.flatMap { $0.unresolved ?? [] }
         let present = state.services(of: stack.name).byName
         return stack.services.filter { !$0.spec.hasFixedImage && !spared.contains($0.name) }.compactMap { service in
             guard let running = present[service.name],
                 running.spec.pinnedImage.familiarName == service.spec.pinnedImage.familiarName
             else { return nil }
-            return service.pullsAlways && keepsChanges != true || former?.unresolved?.contains(service.name) == true
-                ? running : nil
+            return service.pullsAlways && keepsChanges != true || unresolved.contains(service.name) ? running : nil
         }
     }
 }
@@ -91,11 +93,10 @@ extension Stack {
 extension EngineClient {
     /// The tags that automatic updates have chosen, beside those of the files, by the names of the services in the files.
     ///
-    /// The release knows them better than the services, because a rollback leaves a migration at the image that has failed.
+    /// The release knows them better than the services, because a failed update may have left its image in some of them.
     package func updatedImages(of stack: String) async throws -> [String: (written: String, updated: String)] {
         let releases = try await releasesIfKept(of: stack) ?? []
-        let hasWritten = { (release: StackRelease) in release.data.map { $0.savedAt != nil } ?? true }
-        guard let release = releases.last(where: { $0.state == .done || $0.isUnderWay && hasWritten($0) }) else {
+        guard let release = releases.last(where: { $0.state == .done || $0.isUnderWay && $0.hasBegunToWrite }) else {
             return [:]
         }
         var result: [String: (written: String, updated: String)] = [:]

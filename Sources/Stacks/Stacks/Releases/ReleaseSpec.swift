@@ -102,13 +102,24 @@ package struct ReleaseSpec: Codable, Sendable {
     package var keptSource: KeptSource?
     /// The variables that the source and the override use.
     package var variableNames: [String]?
-    /// Whether it keeps what users have changed by hand, and changes only what differs from the definition of the release before.
+    /// Whether it keeps what users have changed by hand, and changes only what differs from the definition in force.
     package var keepsChanges: Bool?
     /// The definitions of the services to which it adds such changes or protections, by their names.
     var defined: [String: ServiceSpec]?
     package var automatic: AutomaticUpdate?
-    /// The names of the services that have turned out to run only once. It is not stored.
-    package var completedServices: Set<String> = []
+    /// Whether it has the source that is in force, so that it must run nothing that has failed. Neither it nor the next two are stored.
+    package var isEdit = false
+    /// The definitions before an edit, where its source has more services than the one in force.
+    var formerDefinitions: [String: ServiceSpec] = [:]
+    /// The one-time services that a rollback leaves as they are, because not all managers know `restored`.
+    package var sparedOneTimeServices: [String] = []
+    /// The one-time services that a rollback writes without running them; empty for other releases. Only the leader sets it and the next
+    /// two, which are nil before `CommandLevel.stackBasis`.
+    package var restored: [String]?
+    /// For a release that `keepsChanges`: the services that it changes as they were before, by their names.
+    package var replacedSpecs: [String: ServiceSpec]?
+    /// See `StackRelease.incomplete`.
+    package var incomplete: Int?
     /// The services whose registry failed when it was asked for their digest; sorted. Needs `CommandLevel.imageChecks`.
     package var unresolved: [String]?
 
@@ -118,6 +129,7 @@ package struct ReleaseSpec: Codable, Sendable {
         spec.logins = [:]
         spec.compose = nil
         spec.keptSource = nil
+        spec.replacedSpecs = nil
         // It may have the content of secrets.
         spec.override = nil
         return spec
@@ -133,6 +145,7 @@ package struct ReleaseSpec: Codable, Sendable {
     package init(_ stack: Stack, prunes: Bool) {
         self.stack = stack
         self.prunes = prunes
+        timeoutNanoseconds = stack.timeoutNanoseconds
     }
 
     /// Takes the images and the reruns from the changes that a client has worked out.
@@ -170,8 +183,11 @@ package struct ReleaseSpec: Codable, Sendable {
     package func changes(from state: StackState, written: Set<String> = []) throws -> StackChanges {
         let present = state.services.byName
         var state = state
-        state.failed = dueReruns(in: state)
-        return try StackChanges(stackToWrite, from: state, restartsDependents: false) { service in
+        let restored = Set(restored ?? [])
+        // Restoring a failed service ends its attempts and its alerts, even if its definition is the same.
+        let failing = restored.compactMap { present[$0] }.filter { $0.lacksTasks || $0.isPaused }
+        state.failed = dueReruns(in: state).union(failing.filter { $0.isRestored != true }.map(\.id))
+        return try StackChanges(stackToWrite, from: state, restartsDependents: false, restoring: restored) { service in
             guard let image = images[service.name], !written.contains(service.name) else { return false }
             guard let wanted = image.digest, let running = present[service.name]?.spec.pinnedImage.digest else {
                 return image.isRefreshed
@@ -266,6 +282,9 @@ package struct ReleaseSpec: Codable, Sendable {
         case variableNames = "VariableNames"
         case keepsChanges = "KeepsChanges"
         case defined = "Defined"
+        case restored = "Restored"
+        case replacedSpecs = "ReplacedSpecs"
+        case incomplete = "Incomplete"
         case unresolved = "Unresolved"
     }
 }

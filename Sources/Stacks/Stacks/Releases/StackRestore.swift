@@ -3,6 +3,8 @@ package struct StackRestore: Codable, Sendable {
     /// The backup whose state has it.
     package var backupID: String
     package var services: [String]
+    /// The release that had left the stack half deployed when it was saved; nil if it was not.
+    package var failedRelease: Int?
 
     package init(backupID: String, services: [String]) {
         self.backupID = backupID
@@ -12,5 +14,6 @@ package struct StackRestore: Codable, Sendable {
     enum CodingKeys: String, CodingKey {
         case backupID = "BackupID"
         case services = "Services"
+        case failedRelease = "FailedRelease"
     }
 }

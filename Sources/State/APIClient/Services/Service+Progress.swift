@@ -42,6 +42,7 @@ extension Service {
     /// Why deploying the service runs nothing yet; nil if it does.
     package var reasonToWait: String? {
         if spec.isStopped { return "\(name ?? id) is stopped" }
+        if isRestored == true { return "\(name ?? id) is restored, and does not run" }
         if isSleeping { return "\(name ?? id) is asleep" }
         if let member = spec.group, member.role == .before {
             return "\(name ?? id) runs before the tasks of \(member.service) start"

@@ -49,6 +49,9 @@ public struct Service: SpecifiedObject {
     public var imageArchitectures: [String: [String]]?
     /// Set on all services of a stack that has the label `ServiceSleep.label`. An extra field.
     public var sleep: ServiceSleep?
+    /// True if a rollback has restored the definition of this one-time service. It gets no task until the settings of its tasks change.
+    /// An extra field, which needs `CommandLevel.stackBasis`.
+    public var isRestored: Bool?
     /// Only in answers to `GET /services?status=true`.
     public var serviceStatus: ServiceStatus?
 
@@ -89,6 +92,7 @@ public struct Service: SpecifiedObject {
         case redirectsHTTP = "RedirectsHTTP"
         case imageArchitectures = "ImageArchitectures"
         case sleep = "Sleep"
+        case isRestored = "Restored"
         case serviceStatus = "ServiceStatus"
     }
 }

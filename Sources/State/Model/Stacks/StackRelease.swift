@@ -82,6 +82,9 @@ public struct StackRelease: ClusterObject {
     public var hazards: [String]?
     /// The limit of each of its waits in nanoseconds; nil for `defaultTimeout`.
     public var timeout: Int64?
+    /// For a release that leaves the stack half deployed, such as an edit: the failed release that is neither completed nor taken back.
+    /// Needs `CommandLevel.stackBasis`.
+    public var incomplete: Int?
 
     /// The limit of each wait, unless the user has chosen one.
     public static let defaultTimeout: Duration = .seconds(300)
@@ -131,5 +134,6 @@ public struct StackRelease: ClusterObject {
         case sourceID = "SourceID"
         case hazards = "Hazards"
         case timeout = "Timeout"
+        case incomplete = "Incomplete"
     }
 }

@@ -105,6 +105,8 @@ public enum CommandLevel {
     public static let hostnames = 16
     /// Pinned backups, and operations that undo a restore.
     public static let pinsAndUndo = 16
+    /// `Service.isRestored`, and what releases record about a half-deployed stack.
+    public static let stackBasis = 16
     /// `RejoinGrant`.
     public static let rejoinGrants = 16
     /// `DumpLoad`.

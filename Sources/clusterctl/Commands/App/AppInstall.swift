@@ -53,7 +53,7 @@ enum AppInstall: Command {
         let releases = try await session.engine.releases(of: name)
         let isRepeated =
             !releases.isEmpty
-            && releases.allSatisfy { $0.state != .done && $0.template == application.template.summary.id }
+            && releases.lastComplete == nil && releases.allSatisfy { $0.template == application.template.summary.id }
         guard !isRepeated else { return }
         guard releases.isEmpty, try await session.engine.services(inStack: name).isEmpty else {
             throw Failure(

@@ -19,6 +19,7 @@ enum AppUpgrade: Command {
         ])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
+        if !arguments.flag("plan") { try await session.awaitReleases(of: arguments.positionals[0], arguments) }
         let former = try await Application(installedAs: arguments.positionals[0], session)
         let source = TemplateSourceOption(arguments: arguments, session: session, origin: former.origin)
         let template = try await source.template(former.template.summary.id, isFresh: true)

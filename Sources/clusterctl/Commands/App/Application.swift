@@ -24,6 +24,10 @@ struct Application {
 
     /// The variables as the managers have them.
     private var storedVariables: [String: StackSettings.Variable]
+    /// The override as the managers have it.
+    private var storedOverride: StackOverride?
+    /// The stack's releases from before its settings were read; nil for an installation.
+    private var releases: [StackRelease]?
 
     var name: String { settings.stack.id }
 
@@ -52,7 +56,9 @@ struct Application {
         }
         self.template = template
         storedVariables = settings.stack.variables
+        storedOverride = settings.override
         self.settings = settings
+        releases = former?.releases
         origin = TemplateSourceOption.origin(arguments) ?? former?.origin
         let unknown = given.keys.filter { [project] name in
             !project.names.contains(name) && name != TemplateProject.labelsVariable
@@ -72,7 +78,7 @@ struct Application {
     {
         try StackFileArguments.checkName(stack)
         let releases = try await session.engine.releases(of: stack)
-        guard let release = releases.current ?? releases.last,
+        guard let release = releases.basis,
             case let spec = try await session.engine.spec(of: release),
             var template = spec.template
         else {
@@ -82,10 +88,12 @@ struct Application {
         }
         if template.compose.isEmpty { template = try await session.engine.source(of: release)?.template ?? template }
         var settings = try await session.engine.settings(of: stack)
-        let stored = settings.stack.variables
+        let stored = settings
         try edit(&settings)
         try self.init(template, settings, Arguments(path: []), session)
-        storedVariables = stored
+        storedVariables = stored.stack.variables
+        storedOverride = stored.override
+        self.releases = releases
         origin = spec.templateOrigin
     }
 
@@ -109,7 +117,7 @@ struct Application {
     /// The deployment of its definition. It keeps what users have changed by hand.
     ///
     /// - Parameter arguments: with the options of `ConvergenceWait`.
-    func deployment(of definition: StackDefinition, reason: String, _ arguments: Arguments, _ session: Session)
+    func deployment(of definition: StackDefinition, as step: ReleaseSpec.Step = .upgrade, reason: String, _ arguments: Arguments, _ session: Session)
         async throws -> StackDeployment
     {
         var release = definition.release(prunes: true)
@@ -117,12 +125,10 @@ struct Application {
         release.sourceContent?.template = template
         release.templateOrigin = origin
         release.reason = reason
-        release.keepsChanges = true
-        release.timeoutNanoseconds = try arguments.nanoseconds("timeout")
+        release.continue(as: step, after: try await session.engine.releases(of: name))
+        release.timeoutNanoseconds = try arguments.nanoseconds("timeout") ?? release.timeoutNanoseconds
         // A token may lack the right to ask.
         if (try? await session.backups())?.settings?.isEnabled == true { release.stack.savesData = true }
-        // A first release has nothing to return to, and its tasks may still be waiting for large images.
-        release.stack.rollsBack = try await !session.engine.releases(of: name).isEmpty
         var deployment = StackDeployment(release, files: .all, arguments)
         deployment.buildsOnWorker = true
         deployment.logins = settings.stack.logins ?? [:]
@@ -130,24 +136,44 @@ struct Application {
     }
 
     /// Stores the variables, and runs a deployment. A password is stored before any data depends on it.
-    func run(_ deployment: StackDeployment, _ session: Session) async throws {
+    ///
+    /// - Throws: `EngineError` 412 if the stack has been changed since this application was read.
+    func run(_ given: StackDeployment, _ session: Session) async throws {
         let newest = try await session.engine.releases(of: name).last
         let (former, wanted) = (storedVariables, project.variables)
+        let conflict = EngineError(status: 412, message: "the stack \(name) was changed in the meantime. Try again")
         try await session.engine.editSettings(of: name) { stored in
-            guard stored.variables == former else {
-                throw Failure("the variables of \(name) were changed in the meantime", hint: "Run the command again.")
-            }
+            guard stored.variables == former else { throw conflict }
             stored.variables = wanted
         }
-        do { try await deployment.run(in: session) } catch {
-            // Without a release, nothing has got the new values.
-            if let releases = try? await session.engine.releases(of: name), releases.last?.id == newest?.id {
+        do {
+            var deployment = given
+            if let releases {
+                let present = try await session.engine.settings(of: name)
+                // The override that was read may be that of a release which was under way, and has failed since.
+                guard present.stack.variables == wanted, present.override == storedOverride else { throw conflict }
+                deployment.draft.basis = ReleaseSpec.Basis(present.stack, newest: releases.last)
+            }
+            try await deployment.run(in: session)
+        } catch {
+            if let kept = await variables(after: error, since: newest, session) {
                 _ = try? await session.engine.editSettings(of: name) {
-                    if $0.variables == wanted { $0.variables = former }
+                    if $0.variables == wanted { $0.variables = kept }
                 }
             }
             throw error
         }
+    }
+
+    /// The variables to return to after a deployment has failed; nil if services may have the new ones.
+    private func variables(after error: any Error, since former: StackRelease?, _ session: Session) async -> [String: StackSettings.Variable]? {
+        if (error as? EngineError)?.status == 412 { return storedVariables }
+        guard let releases = try? await session.engine.releases(of: name) else { return nil }
+        // Without a release, nothing has got the new values.
+        guard let made = releases.first(where: { $0.number > former?.number ?? 0 }) else { return storedVariables }
+        guard made.state == .failed, made.successor != nil else { return nil }
+        // It was rolled back, but data may depend on a new password by now.
+        return storedVariables.merging(project.variables.filter(\.value.isSecret)) { stored, _ in stored }
     }
 
     private static func variables(_ arguments: Arguments, over stored: [String: StackSettings.Variable]) throws

@@ -28,6 +28,11 @@ struct RemovedStack {
         guard !arguments.flag("detach") else {
             throw arguments.usage("--detach cannot be used for a removed stack, which starts after its data is back")
         }
+        if let number = plan.failedRelease {
+            session.console.warn(of: [
+                "\(name) was half deployed by release \(number) when it was saved. Each service comes back as it ran"
+            ])
+        }
         session.console.line(
             Terminal.harmless(
                 "bring back the stack \(name) with \(plan.services.joined(separator: ", ")) and its variables, from the backup \(plan.backupID)"

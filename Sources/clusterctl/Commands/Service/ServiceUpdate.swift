@@ -56,10 +56,10 @@ enum ServiceUpdate: Command {
     }
 
     private static func warnOfStack(of service: Service, changedTo spec: ServiceSpec, _ session: Session) async {
-        guard let stack = service.spec.stack, let newest = try? await session.engine.releases(of: stack).last else {
+        guard let stack = service.spec.stack, let basis = try? await session.engine.releases(of: stack).basis else {
             return
         }
-        let defined = try? await session.engine.spec(of: newest).definedSpecs[service.name ?? ""]
+        let defined = try? await session.engine.spec(of: basis).definedSpecs[service.name ?? ""]
         let paths = settingsSetBack(from: service.spec, to: spec, defined: defined ?? service.spec)
         guard !paths.isEmpty else { return }
         session.console.warn(of: [

@@ -21,7 +21,7 @@ enum StackRollback: Command {
             "A rollback is a new release with the settings, images, secrets and configs of the earlier one. Services that later "
                 + "releases have added are removed.",
             "Routes keep their logins and other protections.",
-            "Without --with-data, it restores no data and runs no finished job again.",
+            "One-time services such as migrations get their earlier settings, and do not run. Without --with-data, no data is restored.",
             "--with-data stops the stack, and keeps its present data aside. A release that changes an image takes snapshots of "
                 + "volumes with the driver martlet. Other volumes and folders are saved if the files have x-martlet.save_data.",
         ],
@@ -97,7 +97,7 @@ enum StackRollback: Command {
 
     /// The limits of a rollback without data.
     static func notes(on release: ReleaseSpec) -> [String] {
-        let jobs = release.stack.services.map(\.name).filter(release.spared.contains)
+        let jobs = release.restored ?? release.stack.services.map(\.name).filter(release.spared.contains)
         return ["No data is restored: volumes stay as they are."]
             + (jobs.isEmpty ? [] : ["Jobs do not run again: \(jobs.joined(separator: ", "))."])
     }

@@ -24,6 +24,14 @@ enum StackUpgradeCommand: Command {
     static func run(_ given: Arguments, in session: Session) async throws {
         let arguments = try StackFileArguments.naming(given)
         let stack = arguments.positionals[0]
+        try await Retry.whileOvertaken { try await upgrade(stack, arguments, session) }
+    }
+
+    private static func upgrade(_ stack: String, _ arguments: Arguments, _ session: Session) async throws {
+        if try await session.engine.releasesIfKept(of: stack) != nil {
+            if !arguments.flag("plan") { try await session.awaitReleases(of: stack, arguments) }
+            session.console.warn(of: [try await session.engine.releases(of: stack).halfDeployedNote].compactMap(\.self))
+        }
         guard let upgrade = try await planIfKnown(of: stack, session) else {
             _ = try await StackServiceNames.load(stack, session)
             throw Failure("the managers cannot upgrade \(stack)", hint: "Upgrade all managers first.")
@@ -53,7 +61,7 @@ enum StackUpgradeCommand: Command {
                 try await plan(of: stack, query: [("asRunning", "1")], session).release, Arguments(path: []), session)
             release = try await plan(of: stack, query: [], session).release
         }
-        release.timeoutNanoseconds = try arguments.nanoseconds("timeout")
+        release.timeoutNanoseconds = try arguments.nanoseconds("timeout") ?? release.timeoutNanoseconds
         try await send(release, arguments, session)
     }
 

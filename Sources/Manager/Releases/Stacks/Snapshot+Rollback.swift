@@ -1,0 +1,80 @@
+import APIClient
+import Compose
+import ControlAPI
+import Model
+import Planning
+import Platform
+import Stacks
+import Store
+
+/// The releases that return a stack to an earlier state.
+extension Snapshot {
+    /// The rollback of a release that is about to fail, and the number of its target; nil if there is none.
+    func automaticRollback(of release: StackRelease, _ failed: ReleaseSpec) -> (spec: ReleaseSpec, origin: Int)? {
+        let earlier = releases(of: release.stack).filter { $0.number < release.number }
+        // An edit is taken back even if no release has worked yet.
+        guard failed.stack.rollsBack, let target = failed.keepsChanges == true ? earlier.basis : earlier.inForce,
+            var spec = try? rollback(to: target, after: failed, restores: failed.restored != nil)
+        else { return nil }
+        if failed.keepsChanges == true, failed.restored != nil { spec.incomplete = earlier.unfinished.first?.number }
+        return (spec, target.number)
+    }
+
+    /// The release that returns a stack to an earlier one.
+    ///
+    /// - Parameters:
+    ///   - failed: the release whose failure is the cause; nil if a user asks for it.
+    ///   - restores: whether all managers have `CommandLevel.stackBasis`.
+    func rollback(to target: StackRelease, after failed: ReleaseSpec? = nil, restores: Bool) throws -> ReleaseSpec {
+        let releases = releases(of: target.stack)
+        let later = try releases.filter { $0.number > target.number }.flatMap {
+            try spec(of: $0).stack.services.map(\.name)
+        }
+        let (present, earlier) = (services(of: target.stack), try spec(of: target))
+        let rule = OneTimeServices(among: present, tasks: present.flatMap { tasks(ofService: $0.id) })
+        let oneTime = rule.names(in: earlier, of: target)
+        var rollback = earlier.restoring(number: target.number, after: Set(later), present: present, oneTime: oneTime)
+        if let failed { try rollback.undo(failed, present: present) }
+        let written = oneTime.subtracting(rollback.spared)
+        if restores {
+            rollback.restored = written.sorted()
+        } else {
+            let servers = present.filter { keepsRunning($0, rule) }.compactMap(\.name)
+            rollback.sparedOneTimeServices = written.subtracting(servers).sorted()
+            rollback.spared += rollback.sparedOneTimeServices
+        }
+        let isRepeated = releases.last.map { $0.state == .failed && $0.isRollback } == true
+        let groups = ServiceGroups(self)
+        for service in present {
+            if isRepeated, service.hasFailedUpdate, let name = service.name, !oneTime.contains(name) {
+                // It has the earlier settings already, and its paused update would not go on.
+                rollback.reruns[name] = service.spec.taskTemplate.forceUpdate ?? 0
+            }
+            guard !service.spec.taskTemplate.mountedImages.isEmpty else { continue }
+            let main = groups.main(of: service.id).flatMap { get(Service.self, $0) } ?? service
+            if hasMoved(main, since: target, earlier) { rollback.keepSentFiles(of: service.spec) }
+        }
+        rollback.keepAllProtections(of: present, isAutomatic: failed != nil)
+        return rollback
+    }
+
+    /// Whether a service would go on with the withdrawn definition if the rollback left it alone.
+    private func keepsRunning(_ service: Service, _ rule: OneTimeServices) -> Bool {
+        !service.spec.isJob && service.spec.taskTemplate.wantsRestart(after: .complete) && !rule.hasFinished(service)
+            && ComposeLifetime.failedAttempts(of: service, self).isEmpty
+    }
+
+    /// Whether the data that a service had in a release has come to its node later. That node may lack the files of the project.
+    private func hasMoved(_ service: Service, since release: StackRelease, _ spec: ReleaseSpec) -> Bool {
+        let first = firstTask(of: service)
+        let records = volumes(boundTo: first.slotName)
+        guard !records.isEmpty, records.allSatisfy({ $0.createdAt > release.endedAt ?? release.updatedAt }) else {
+            return false
+        }
+        let names = spec.stack.services.flatMap {
+            Service(id: $0.name, createdAt: .zero, spec: $0.spec).example(slot: first.slot).localVolumeNames(
+                nodeID: "", nil)
+        }
+        return records.contains { $0.volume.owner != nil || names.contains($0.volume.name) }
+    }
+}

@@ -1,0 +1,144 @@
+package import APIClient
+import Compose
+import HTTP
+package import Model
+import Platform
+
+/// The rule for services that do their work once, such as migrations: only a deployment of their source runs a definition that has
+/// failed or was taken back.
+///
+/// | step | a one-time service |
+/// |---|---|
+/// | deployment | runs if its definition differs, or if all its tasks have failed |
+/// | edit, variable, upgrade | runs if the step changes it, unless it is `withheld` |
+/// | restart | runs if it is named, unless it is `withheld` |
+/// | rollback | gets its earlier definition, and does not run (`Service.isRestored`) |
+package struct OneTimeServices {
+    private let present: [String: Service]
+    /// By the IDs of the services, the oldest first.
+    private let tasks: [String: [ClusterTask]]
+
+    /// - Parameter tasks: of these services, including the ones that have ended.
+    package init(among services: [Service], tasks: [ClusterTask]) {
+        present = services.byName
+        self.tasks = Dictionary(grouping: tasks.sorted { $0.createdAt < $1.createdAt }, by: \.serviceID)
+    }
+
+    /// The names of the one-time services of a release: jobs, services that others await as completed, and those that have completed.
+    package func names(in spec: ReleaseSpec, of release: StackRelease) -> Set<String> {
+        let awaited = Set(spec.stack.services.flatMap { $0.dependencies.filter { $0.value == .completed }.keys })
+        let end = release.endedAt ?? release.updatedAt
+        let services = spec.stack.services.filter { service in
+            service.spec.isStartedByDeployment
+                && (service.spec.isJob || awaited.contains(service.key) || spec.restored?.contains(service.name) == true
+                    || service.spec.mayStayComplete && hasCompleted(service.name, asOf: end))
+        }
+        return Set(services.map(\.name))
+    }
+
+    /// The names of the one-time services whose current definition may come from a release that has failed or was taken back.
+    package func withheld(in basis: StackBasis) -> Set<String> {
+        var all = names(in: basis.spec, of: basis.release)
+        for (release, spec) in zip(basis.releases.unfinished, basis.unfinished) {
+            all.formUnion(names(in: spec, of: release))
+        }
+        return basis.touched.union(basis.spec.spared).filter { name in
+            guard let service = present[name] else { return false }
+            // One that has never completed is known only by its restart policy.
+            return all.contains(name) || service.spec.isNeverRestarted && service.mayHaveGivenUp
+        }
+    }
+
+    /// Whether the last task of a service has ended and gets no successor.
+    package func hasFinished(_ service: Service) -> Bool {
+        let tasks = tasks[service.id] ?? []
+        return service.isRestored == true
+            || tasks.last?.isFinished == true && !tasks.contains { $0.status.state == .running }
+    }
+
+    /// Whether a deployment runs a service again although its definition is unchanged.
+    static func runsAgain(_ reading: ServiceReading) -> Bool {
+        let (service, lines) = (reading.service, reading.convergence().lines)
+        // No program has failed if tasks were only rejected, for example during the outage of a registry.
+        let ends = Set(reading.tasks.map(\.status.state).filter(\.isTerminal)).subtracting([.shutdown])
+        if service.hasFailedUpdate, ends == [.rejected] { return true }
+        let wasRolledBack = reading.tasks.contains { $0.isFinal == true && !$0.hasDoneItsWork }
+        // Tasks that have completed must not run twice, so one of them prevents the repetition.
+        return (service.mayHaveGivenUp || wasRolledBack) && !lines.isEmpty && lines.allSatisfy(\.hasFailed)
+    }
+
+    private func hasCompleted(_ name: String, asOf time: Timestamp) -> Bool {
+        let attempts = (present[name].flatMap { tasks[$0.id] } ?? []).filter {
+            !Convergence.failures.contains($0.status.state)
+        }
+        // The history of tasks is shorter than that of releases.
+        return (attempts.last { $0.createdAt <= time } ?? attempts.first)?.hasDoneItsWork == true
+    }
+}
+
+extension EngineClient {
+    /// The tasks by which `OneTimeServices` judges these services.
+    func taskHistory(of services: [Service]) async throws -> [ClusterTask] {
+        let ids = services.filter { $0.spec.mayStayComplete && !$0.spec.isJob }.map(\.id)
+        // More IDs would make the request's target too long.
+        let batch = 50
+        var tasks: [ClusterTask] = []
+        for start in stride(from: 0, to: ids.count, by: batch) {
+            let filter = Self.filters(["service": Array(ids[start...].prefix(batch))])
+            tasks += try await fetch([ClusterTask].self, ["tasks"], query: [filter])
+        }
+        return tasks
+    }
+
+    /// The services whose tasks `stack restart` replaces: the named ones and those with `restart: true` for them in `depends_on`.
+    ///
+    /// - Parameter named: as the files or the cluster name them; empty for the whole stack.
+    /// - Throws: `Failure` if a named one has a definition that only a deployment may run.
+    package func servicesToRestart(in stack: String, named: [String]) async throws -> [Service] {
+        let present = try await services(inStack: stack).filter { !$0.spec.isOneTimeCommand }
+        let basis = try await basis(of: stack)
+        let rule = OneTimeServices(among: present, tasks: try await taskHistory(of: present))
+        let all = Set(present.compactMap(\.name))
+        let chosen = Set(named.map { all.contains("\(stack)_\($0)") ? "\(stack)_\($0)" : $0 })
+        let withheld = basis.map(rule.withheld) ?? []
+        if let basis, let name = chosen.intersection(withheld).min() {
+            throw Failure(
+                "\(name) has the definition of a release that has failed or was taken back, so a restart does not run it",
+                hint: "\(basis.release.redeployAdvice) to run it.")
+        }
+        var restarted = named.isEmpty ? all : chosen
+        var keys: Set<String> = []
+        // Each service stands after those that it depends on.
+        for service in basis?.spec.stack.services ?? []
+        where restarted.contains(service.name) || !keys.isDisjoint(with: service.restartsWith ?? []) {
+            keys.insert(service.key)
+            restarted.insert(service.name)
+        }
+        return present.filter { service in
+            let (spec, name) = (service.spec, service.name ?? "")
+            return restarted.contains(name) && !withheld.contains(name)
+                && !(spec.isStopped || spec.isJob || spec.group?.role == .before || spec.isNeverRestarted)
+                && (chosen.contains(name) || !rule.hasFinished(service))
+        }
+    }
+}
+
+extension Service {
+    /// Whether no task runs, restarts are limited, and it is a deployment that starts the tasks.
+    var mayHaveGivenUp: Bool {
+        let isLimited = spec.isNeverRestarted || (spec.taskTemplate.restartPolicy?.maxAttempts ?? 0) > 0
+        return serviceStatus?.runningTasks == 0 && isLimited && spec.isStartedByDeployment && isRestored != true
+    }
+
+    /// Whether its update or rollback is paused because tasks have failed.
+    package var hasFailedUpdate: Bool { isPaused && updateStatus?.awaitsPromotion != true }
+}
+
+extension ServiceSpec {
+    /// Members of a group run with their main service, and some jobs wait for a schedule or a command.
+    fileprivate var isStartedByDeployment: Bool {
+        group == nil && !["martlet.schedule", "martlet.job.parameters"].contains { labels?[$0] != nil }
+    }
+
+    fileprivate var isNeverRestarted: Bool { taskTemplate.restartPolicy?.condition == RestartPolicy.Condition.none }
+}

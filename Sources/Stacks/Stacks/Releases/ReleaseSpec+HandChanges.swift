@@ -1,0 +1,106 @@
+import APIClient
+import Compose
+import Model
+import Platform
+
+/// The differences between a service and its definition: changes by hand, and what a failed release has deployed.
+extension ReleaseSpec {
+    /// Applies only the difference between the definition in force and this one to the services as they run.
+    mutating func keepChanges(since basis: StackBasis, in state: StackState) throws {
+        let services = state.services(of: stack.name).filter { !$0.spec.isOneTimeCommand }
+        let (present, objects, new) = (services.byName, ObjectNames(state), definedSpecs)
+        let known = basis.spec.definedSpecs.merging(formerDefinitions) { $1 }
+        let withheld = OneTimeServices(among: services, tasks: state.tasks).withheld(in: basis)
+        // A stack that is stopped as a whole starts as a whole.
+        let isStopped = services.allSatisfy(\.spec.isStopped)
+        // Absent services were removed by hand, or a failed release has not reached them.
+        var left = Set(known.keys.filter { present[$0] == nil })
+        let adopted = Set(basis.spec.stack.services.filter(\.isAdopted).map(\.name))
+        left.formUnion(present.keys.filter { new[$0] == nil && (known[$0] == nil || adopted.contains($0)) })
+        for service in stack.services {
+            let name = service.name
+            guard let before = known[name] else { continue }
+            let isNamed = try !SpecDifference.list(before, service.spec).isEmpty
+            guard let running = present[name], !withheld.contains(name) else {
+                if present[name] != nil && !isEdit { continue }
+                left.insert(name)
+                if present[name] != nil, basis.release.state == .done { images[name] = basis.spec.images[name] }
+                if isNamed, isEdit { omit(name, exists: present[name] != nil, basis) }
+                continue
+            }
+            let own = objects.asDefined(running, by: before, hasPortRanges: !service.portRanges.isEmpty)
+            if try !SpecDifference.list(before, own).isEmpty {
+                replace(try own.applying(changesFrom: before, to: service.spec))
+            }
+            // An edit neither retries nor waits for a failing service that it does not name.
+            let isFailing = isEdit && (running.lacksTasks || running.hasFailedUpdate)
+            guard !isNamed, running.spec.isStopped ? !isStopped : isFailing else { continue }
+            left.insert(name)
+            images[name] = Image(name: running.spec.pinnedImage.description)
+        }
+        spared = left.sorted()
+    }
+
+    private mutating func omit(_ name: String, exists: Bool, _ basis: StackBasis) {
+        let reason = exists ? "which would run a definition that has failed or was taken back" : "which does not exist"
+        stack.omissions.append(Omission("the change of \(name), \(reason)", remedy: basis.release.redeployAdvice))
+    }
+
+    /// A line for each setting that users have changed by hand, and that this release sets back.
+    func changesSetBack(since basis: StackBasis, in state: StackState) throws -> [String] {
+        // `StackCheck` reports a release that cannot be made.
+        guard let changes = try? StackChanges(stackToWrite, from: state) else { return [] }
+        let (objects, new) = (ObjectNames(state), definedSpecs)
+        let earlier = ([basis.spec] + basis.unfinished).map(\.definedSpecs)
+        return try changes.services.flatMap { change -> [String] in
+            let (name, written) = (change.service.name, change.service.spec)
+            // A rollback by version 0.5.0 leaves a one-time service at the later definition.
+            guard let running = change.existing, let after = new[name],
+                !basis.release.isRollback || !basis.spec.spared.contains(name)
+            else { return [] }
+            // What one of the releases has written is no change by hand.
+            let lists = try earlier.compactMap { $0[name] }.map { before in
+                var own = objects.asDefined(running, by: before, hasPortRanges: !change.service.portRanges.isEmpty)
+                // `docker stack deploy` reads them from the image.
+                own.taskTemplate.placement?.platforms = before.taskTemplate.placement?.platforms
+                let kept = try own.applying(changesFrom: before, to: after)
+                return try SpecDifference.list(objects.naming(kept), objects.naming(written))
+            }
+            return (lists.first ?? []).filter { difference in
+                (lists + [change.differences]).allSatisfy { $0.contains { $0.path == difference.path } }
+            }.map { "\(name) \($0.path): \($0.text)" }
+        }
+    }
+
+    /// Notes how the services that it changes are now, so that a failure returns to exactly that.
+    package mutating func noteReplacedSpecs(in state: StackState, after former: ReleaseSpec) {
+        let (present, objects, known) = (state.services.byName, ObjectNames(state), former.definedSpecs)
+        let ranged = Set(former.stack.services.filter { !$0.portRanges.isEmpty }.map(\.name))
+        var specs: [String: ServiceSpec] = [:]
+        for name in changed {
+            guard let running = present[name] else { continue }
+            specs[name] =
+                known[name].map { objects.asDefined(running, by: $0, hasPortRanges: ranged.contains(name)) }
+                ?? objects.portable(running.spec)
+            specs[name]?.isStopped = running.spec.isStopped
+        }
+        replacedSpecs = specs
+    }
+}
+
+extension ObjectNames {
+    /// A running service in the form of its definition, without the differences that every release keeps or resets.
+    fileprivate func asDefined(_ running: Service, by definition: ServiceSpec, hasPortRanges: Bool) -> ServiceSpec {
+        var spec = portable(running.spec)
+        // `StackChanges` keeps the digest, the scale and the ports of a range. A deployment starts a stopped service.
+        if spec.pinnedImage.familiarName == definition.pinnedImage.familiarName {
+            spec.taskTemplate.containerSpec?.image = definition.pinnedImage.description
+        }
+        if spec.labels?[Stack.replicasLabel] == definition.labels?[Stack.replicasLabel] { spec.mode = definition.mode }
+        spec.isStopped = definition.isStopped
+        guard hasPortRanges else { return spec }
+        spec.endpointSpec = definition.endpointSpec
+        spec.labels?[PortAddresses.localLabel] = definition.labels?[PortAddresses.localLabel]
+        return spec
+    }
+}

@@ -1,0 +1,61 @@
+package import Model
+
+/// What the releases of one stack say about its state. The oldest comes first.
+extension [StackRelease] {
+    /// The release whose definition is in force: the last one that worked.
+    package var inForce: StackRelease? { last { $0.state == .done } }
+
+    /// The release that edits, upgrades and restores start from. Until one has worked, the newest is all that the stack has.
+    package var basis: StackRelease? { inForce ?? last }
+
+    /// The newest release that runs or is about to.
+    package var current: StackRelease? { last { $0.state == .done || $0.isUnderWay } }
+
+    /// The last release that has deployed its whole definition.
+    package var lastComplete: StackRelease? { last { $0.state == .done && $0.incomplete == nil } }
+
+    /// The releases that have not worked, and of which parts may run. The stack is half deployed if there is one.
+    package var unfinished: [StackRelease] {
+        let first = inForce.map { $0.incomplete ?? $0.number } ?? 0
+        return filter { release in
+            let isUndone = release.state == .failed && contains { $0.number == release.successor && $0.state == .done }
+            return release.number >= first && release.state != .done && release.hasBegunToWrite && !isUndone
+        }
+    }
+
+    /// The warning that comes first in a step which starts from a half-deployed stack; nil for other stacks.
+    package var halfDeployedNote: String? {
+        guard let release = unfinished.first(where: { $0.state == .failed }) else { return nil }
+        let rollback = lastComplete == nil ? "" : ". To take it back, run 'clusterctl stack rollback \(release.stack)'"
+        return "\(release.stack) is half deployed, because release \(release.number) has failed. This step starts from what "
+            + "each service runs, and does not complete that release\(rollback)"
+    }
+
+    /// The release that a rollback returns to: the last one that worked. If that is the newest, the last one with other settings or
+    /// images. After a rollback that has not worked, it is the target of that rollback.
+    package var rollbackTarget: StackRelease? {
+        guard let newest = last else { return nil }
+        guard newest.state == .done else { return first { $0.number == newest.origin && $0.state == .done } ?? inForce }
+        return last { release in
+            release.state == .done
+                && (release.digest != newest.digest || newest.incomplete != nil && release.incomplete == nil)
+        }
+    }
+
+    /// Whether the stack is an installed application.
+    package var followTemplate: Bool { (current ?? last)?.template != nil }
+}
+
+extension StackRelease {
+    /// Whether it returns the stack to an earlier release.
+    package var isRollback: Bool { origin != number }
+
+    /// A release saves or fetches its data before it writes any service.
+    var hasBegunToWrite: Bool { (data == nil || data?.savedAt != nil) && dataRollback?.phase != .fetching }
+
+    /// How a user deploys the stack's source again, as an imperative clause.
+    var redeployAdvice: String {
+        if template != nil { return "Run 'clusterctl app upgrade \(stack)'" }
+        return source == nil ? "Run 'clusterctl stack deploy \(stack)'" : "Push a commit"
+    }
+}
