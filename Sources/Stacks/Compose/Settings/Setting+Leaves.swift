@@ -18,7 +18,7 @@ extension Setting {
     /// The setting in one line, as in YAML's flow style but without quotes.
     var line: String {
         switch content {
-        case .scalar(let scalar): scalar.text
+        case .scalar(let scalar): isNull ? "null" : scalar.text
         case .list(let list): "[" + list.map(\.line).joined(separator: ", ") + "]"
         case .fields(let fields): "{" + fields.entries.map { "\($0): \($1.line)" }.joined(separator: ", ") + "}"
         }

@@ -80,7 +80,6 @@ private struct DifferenceList {
         let (running, defined) = (present.byName, release.definedSpecs)
         var stack = release.stack
         stack.files = []
-        stack.networks = []
         for (index, service) in stack.services.enumerated() {
             var wanted = defined[service.name] ?? service.spec
             defer { stack.services[index].spec = wanted }

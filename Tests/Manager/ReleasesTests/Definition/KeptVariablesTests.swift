@@ -1,3 +1,4 @@
+import Compose
 import ControlAPI
 import HTTP
 import Model
@@ -13,7 +14,7 @@ import Testing
 /// The variables of a removed stack stay as long as its data.
 @Suite struct KeptVariablesTests {
     private static func compose(team: String) -> String {
-        "services: {web: {image: 'app:1', deploy: {replicas: 0, labels: {team: \(team)}}}}"
+        "services: {web: {image: 'app:1', network_mode: none, deploy: {replicas: 0, labels: {team: \(team)}}}}"
     }
 
     /// Runs a test with a stack of the team red that has a password, a webhook and one place with data.
@@ -78,8 +79,7 @@ import Testing
             let blue = users.site.engine(as: "blue")
             await #expect(throws: EngineError.self) { _ = try await blue.settings(of: "shop") }
             await #expect(throws: EngineError.self) { try await blue.call(.delete, ["cluster", "stacks", "shop"]) }
-            var service = try ReleaseCluster.spec(Self.compose(team: "blue")).stack.services[0].spec
-            service.taskTemplate.networks = nil
+            let service = try ReleaseCluster.spec(Self.compose(team: "blue")).stack.services[0].spec
             let refusal = await #expect(throws: EngineError.self) {
                 try await blue.call(.post, ["services", "create"], json: service)
             }

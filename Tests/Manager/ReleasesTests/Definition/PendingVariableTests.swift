@@ -1,9 +1,9 @@
-import Compose
 import Model
 import Platform
 import Testing
 
 @testable import APIClient
+@testable import Compose
 @testable import ManagerTestSupport
 @testable import Stacks
 

@@ -1,5 +1,8 @@
 import Compose
+import HTTP
 import Model
+import Platform
+import Store
 import Testing
 
 @testable import APIClient
