@@ -33,7 +33,8 @@ struct OwnerLoop: Sendable {
                 let isUsed =
                     transaction.snapshot.contains(Drill.self) { $0.keptName == record.id && !$0.hasEnded }
                     || !transaction.snapshot.services(of: record.id).isEmpty
-                if !isUsed { transaction.delete(StackSettings.self, record.id) }
+                let marks = api.proposer.reaches(level: CommandLevel.variableUse)
+                if !isUsed { try transaction.retire(stack: record.id, marks: marks) }
             }
         }
     }

@@ -27,12 +27,19 @@ extension AccessView {
         )
     }
 
-    /// Refuses an administrator's first release of a stack in which a team has put a service before.
+    /// Refuses an administrator's first release of a stack in which a team has put a service before, or has left its variables.
     func checkClaim(ofServicesIn stack: Stack) throws(Refusal) {
         guard let record = snapshot.get(StackSettings.self, stack.name), let team = record.owner?.team,
             !isTeam(for: record),
-            !snapshot.services(of: stack.name).isEmpty, !stack.services.contains(where: { team.owns($0.spec.labels) })
+            !stack.services.contains(where: { team.owns($0.spec.labels) })
         else { return }
+        guard !snapshot.services(of: stack.name).isEmpty else {
+            guard !record.variables.isEmpty else { return }
+            throw Refusal(
+                .invalid,
+                "the removed stack \(stack.name) has left variables that belong to \(team), and the files lack that label. Use another "
+                    + "name, or remove them with 'clusterctl stack rm --variables \(stack.name)'")
+        }
         throw Refusal(
             .invalid,
             "the stack \(stack.name) belongs to \(team), and the files lack that label. Use another name, or take the stack over with "

@@ -140,6 +140,7 @@ struct ReleaseWriter: Sendable {
         guard spec.sourceContent == nil else { return }
         spec.keptSource = former.keptSource
         spec.override = former.override
+        spec.variableUse = former.variableUse
     }
 
     private func warnings(about release: StackRelease, _ spec: ReleaseSpec) -> [String] {
@@ -179,12 +180,20 @@ struct ReleaseWriter: Sendable {
         let present = ReleaseSpec.Basis(
             snapshot.get(StackSettings.self, stack), newest: snapshot.releases(of: stack).last)
         let override = isRollback ? nil : try snapshot.override(of: stack)
-        if override?.isEmpty == false, spec.override == nil {
+        if let override, !override.isEmpty, spec.override?.dropsCommandValues(of: override) != false {
             throw Refusal(
                 .invalid,
                 "the stack \(stack) has an override, which this version of clusterctl would drop. Upgrade clusterctl")
         }
-        guard spec.basis ?? present != present || spec.override?.revision ?? .max < override?.revision ?? 0 else {
+        // The variables of a removed stack go with its volumes, which may happen while its files are read again.
+        let variables = snapshot.get(StackSettings.self, stack)?.variables ?? [:]
+        let lacksVariables =
+            spec.sourceContent != nil && variables.isEmpty && snapshot.releases(of: stack).isEmpty
+            && spec.variableUse?.pending(among: variables).isEmpty == false
+        guard
+            lacksVariables || spec.basis ?? present != present
+                || spec.override?.revision ?? .max < override?.revision ?? 0
+        else {
             return
         }
         throw HTTPError(HTTPStatus(412), "the stack \(stack) was changed during this deployment. Try again")
@@ -254,7 +263,9 @@ extension Transaction {
         content.spec = Base64Bytes(bytes)
         try put(content)
         // No release is added, so the version of the settings tells a concurrent edit that its basis is gone.
-        if former.override != renewed.override, let settings = get(StackSettings.self, release.stack) { try put(settings) }
+        if former.override != renewed.override, let settings = get(StackSettings.self, release.stack) {
+            try put(settings)
+        }
         var changed = release
         changed.sourceID = spec.keptSource?.id
         if changed != release { try put(changed) }

@@ -95,7 +95,8 @@ struct StackRestoreRoutes {
             present.variables != saved.get(StackSettings.self, stack)?.variables
         else { return }
         throw Refusal(
-            .invalid, "\(stack) has other variables than in the backup. Remove them with 'clusterctl stack rm \(stack)'"
+            .invalid,
+            "\(stack) has other variables than in the backup. Remove them with 'clusterctl stack rm --variables \(stack)'"
         )
     }
 

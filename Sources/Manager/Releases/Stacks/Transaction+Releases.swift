@@ -122,7 +122,9 @@ extension Transaction {
             try end(former, as: .replaced)
         }
         // These stay, so that a rollback and an edit are possible after any number of failures and edits.
-        let needed = [earlier.inForce?.number, earlier.lastComplete?.number, earlier.inForce?.incomplete, spec.incomplete]
+        let needed = [
+            earlier.inForce?.number, earlier.lastComplete?.number, earlier.inForce?.incomplete, spec.incomplete,
+        ]
         for old in earlier.dropLast(StackRelease.limit - 1) where !needed.contains(old.number) { try remove(old) }
         return release
     }
@@ -164,10 +166,12 @@ extension Transaction {
 
     /// Forgets the releases and the settings of a stack. The leader stops a release that is under way.
     ///
-    /// - Parameter keepsPreview: keeps the record of a copy or a preview, and lets a preview expire soon. The leader then finishes its removal if
-    ///   the caller does not.
+    /// - Parameters:
+    ///   - keepsPreview: keeps the record of a copy or a preview, and lets a preview expire soon. The leader then finishes its removal if
+    ///     the caller does not.
+    ///   - marks: see `retire(stack:marks:)`.
     /// - Returns: false if it had none.
-    mutating func forget(stack: String, keepsPreview: Bool = false) throws -> Bool {
+    mutating func forget(stack: String, keepsPreview: Bool = false, marks: Bool = false) throws -> Bool {
         try snapshot.refuseWhileRestoring(stack)
         let before = count
         for release in snapshot.releases(of: stack) { try remove(release) }
@@ -179,13 +183,13 @@ extension Transaction {
         }
         // The deployers of the original have their rights to a copy only by its record.
         if keepsPreview, get(StackSettings.self, stack)?.parent != nil { return true }
-        delete(StackSettings.self, stack)
-        return count > before
+        try retire(stack: stack, marks: marks)
+        return count > before || snapshot.has(StackSettings.self, stack)
     }
 
     /// Notes that a user has removed a service. The stack ends with its last service. A release that is under way ends too, because
     /// it would create the service again.
-    mutating func noteRemoval(of service: Service) throws {
+    mutating func noteRemoval(of service: Service, marks: Bool = false) throws {
         guard let stack = service.spec.stack, !service.spec.isOneTimeCommand else { return }
         guard let newest = snapshot.releases(of: stack).last else {
             let isEmpty = !snapshot.contains(Service.self) { $0.spec.stack == stack }
@@ -196,9 +200,9 @@ extension Transaction {
         }
         try snapshot.refuseWhileRestoring(stack)
         guard snapshot.contains(Service.self, where: { $0.spec.stack == stack && !$0.spec.isOneTimeCommand }) else {
-            for release in snapshot.releases(of: stack) { try remove(release) }
             // The record of a preview or a copy is needed to remove its networks and volumes.
-            if get(StackSettings.self, stack)?.parent == nil { delete(StackSettings.self, stack) }
+            if get(StackSettings.self, stack)?.parent == nil { try retire(stack: stack, marks: marks) }
+            for release in snapshot.releases(of: stack) { try remove(release) }
             return
         }
         guard newest.isUnderWay,

@@ -118,6 +118,7 @@ extension ReleaseSpec {
         override = other.override
         defined = other.defined
         variableNames = other.variableNames
+        variableUse = other.variableUse
         keptSource = other.keptSource
         logins = other.logins
     }

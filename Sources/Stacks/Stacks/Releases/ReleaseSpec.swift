@@ -122,6 +122,8 @@ package struct ReleaseSpec: Codable, Sendable {
     package var incomplete: Int?
     /// The services whose registry failed when it was asked for their digest; sorted. Needs `CommandLevel.imageChecks`.
     package var unresolved: [String]?
+    /// The values of the variables that it has. The API never shows them. Needs `CommandLevel.variableUse`.
+    package var variableUse: VariableUse?
 
     /// The release as the API shows it to those who may read the stack.
     package var shown: ReleaseSpec {
@@ -129,6 +131,7 @@ package struct ReleaseSpec: Codable, Sendable {
         spec.logins = [:]
         spec.compose = nil
         spec.keptSource = nil
+        spec.variableUse = nil
         spec.replacedSpecs = nil
         // It may have the content of secrets.
         spec.override = nil
@@ -280,6 +283,7 @@ package struct ReleaseSpec: Codable, Sendable {
         case sourceContent = "SourceContent"
         case keptSource = "KeptSource"
         case variableNames = "VariableNames"
+        case variableUse = "VariableUse"
         case keepsChanges = "KeepsChanges"
         case defined = "Defined"
         case restored = "Restored"

@@ -23,6 +23,10 @@ enum StackRestart: Command {
             guard names.contains(spec.name ?? "") else { return }
             spec.taskTemplate.forceUpdate = (spec.taskTemplate.forceUpdate ?? 0) &+ 1
         }
+        // Not everybody who may restart a stack may read its variables.
+        if let settings = try? await session.engine.settings(of: stack) {
+            StackEnv.warnOfPending(in: settings, session)
+        }
         try await ConvergenceWait.run(ids, of: stack, arguments, in: session)
     }
 }
