@@ -71,7 +71,7 @@ extension Transaction {
         let stack = spec.stack.name
         guard view.isAdministrator, snapshot.get(StackSettings.self, stack)?.preview == nil else { return [] }
         // A failed release may never have attached its services.
-        let inForce = try snapshot.releases(of: stack).last { $0.state == .done }.map(snapshot.spec)
+        let inForce = try snapshot.releases(of: stack).inForce.map(snapshot.spec)
         let (former, new) = (Set(inForce?.stack.networks.map(\.name) ?? []), Set(spec.stack.networks.map(\.name)))
         let ids = { [snapshot] (names: Set<String>) in
             names.flatMap { snapshot.named(Network.self, $0) }.filter { $0.canBeGranted(to: stack) }.map(\.id)

@@ -33,7 +33,8 @@ struct OwnerLoop: Sendable {
                 let isUsed =
                     transaction.snapshot.contains(Drill.self) { $0.keptName == record.id && !$0.hasEnded }
                     || !transaction.snapshot.services(of: record.id).isEmpty
-                if !isUsed { transaction.delete(StackSettings.self, record.id) }
+                let marks = api.proposer.reaches(level: CommandLevel.variableUse)
+                if !isUsed { try transaction.retire(stack: record.id, marks: marks) }
             }
         }
     }
@@ -53,7 +54,7 @@ struct OwnerLoop: Sendable {
             }
             if !isShared { try transaction.put(ImageOwner(of: repository, stack: stack, at: transaction.now)) }
         }
-        guard let release = snapshot.releases(of: stack).last(where: { $0.state == .done }), release.tokenID != nil,
+        guard let release = snapshot.releases(of: stack).inForce, release.tokenID != nil,
             var content = snapshot.get(ReleaseContent.self, release.id)
         else { return }
         content.policy = try? AccessView(snapshot, tokenID: release.tokenID).policy

@@ -55,7 +55,7 @@ enum OwnerRoutes {
         }
             + updated.sorted().filter { stack in
                 // An automatic update has the name of the author that it goes on for.
-                snapshot.releases(of: stack).last { $0.state == .done }.map {
+                snapshot.releases(of: stack).inForce.map {
                     $0.tokenID == token.id || $0.author == token.holder
                 } == true
             }.map {

@@ -56,7 +56,7 @@ struct ReleaseRoutes: Sendable {
         }
         leader.get("/cluster/stacks/{name}/rollback", read) { api, request in
             let routes = try await Self(api, request)
-            let spec = try api.snapshot.rollback(to: try routes.rollbackTarget())
+            let spec = try routes.rollback(to: try routes.rollbackTarget())
             try await routes.writer.checkImages(ofRollback: spec)
             return try .json(spec.shown)
         }
@@ -75,10 +75,11 @@ struct ReleaseRoutes: Sendable {
             let routes = try await Self(api, request)
             try await api.update { transaction in
                 try AccessView(transaction.snapshot, for: request).checkOwner(of: routes.stack)
-                guard try transaction.forget(stack: routes.stack, keepsPreview: request.query.flag("keepPreview"))
-                else {
-                    throw Refusal(.notFound, "the stack has no releases and no settings")
-                }
+                guard
+                    try transaction.forget(
+                        stack: routes.stack, keepsPreview: request.query.flag("keepPreview"),
+                        marks: api.proposer.reaches(level: CommandLevel.variableUse))
+                else { throw Refusal(.notFound, "the stack has no releases and no settings") }
             }
             return HTTPResponse(.noContent)
         }
@@ -124,7 +125,7 @@ struct ReleaseRoutes: Sendable {
     }
 
     private func rollback(to target: StackRelease) throws -> ReleaseSpec {
-        var spec = try api.snapshot.rollback(to: target)
+        var spec = try api.snapshot.rollback(to: target, restores: writer.restores)
         spec.timeoutNanoseconds = request.query["timeout"].flatMap { Int64($0) } ?? spec.timeoutNanoseconds
         return spec
     }
@@ -186,7 +187,7 @@ struct ReleaseRoutes: Sendable {
     }
 
     private func planRollback() async throws -> ReleasePlan {
-        let spec = try api.snapshot.rollback(to: try rollbackTarget())
+        let spec = try rollback(to: try rollbackTarget())
         try writer.checkRights(to: spec)
         try await writer.checkImages(ofRollback: spec)
         return try await ReleasePlan(ofRollback: spec, writer.engine)

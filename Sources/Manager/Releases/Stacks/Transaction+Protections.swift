@@ -12,7 +12,7 @@ extension Transaction {
     ///
     /// - Returns: a sentence for the release's failure; nil if it has opened no route.
     mutating func closeRoutes(openedBy failed: StackRelease) throws -> String? {
-        guard let inForce = snapshot.releases(of: failed.stack).last(where: { $0.state == .done }),
+        guard let inForce = snapshot.releases(of: failed.stack).inForce,
             let defined = try? snapshot.spec(of: inForce), let cause = try? snapshot.spec(of: failed)
         else { return nil }
         let closed = defined.closingRoutes(openedBy: cause, in: snapshot.services(of: failed.stack))

@@ -7,7 +7,8 @@ extension Shape {
         "services": .named(service), "networks": .named(network), "volumes": .named(volume),
         "secrets": .named(file), "configs": .named(file), "models": .anything,
         "x-martlet": .mapping([
-            "failure_action": .value, "save_data": .value, "ignore_unsupported": .value, "update_files": .list(.value),
+            "failure_action": .value, "save_data": .value, "ignore_unsupported": .value, "timeout": .value,
+            "update_files": .list(.value),
         ]),
     ])
 

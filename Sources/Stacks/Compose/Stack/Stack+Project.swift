@@ -20,6 +20,10 @@ extension Stack {
         savesData = try own.flag("save_data")
         updatedPaths = own.texts("update_files")
         projectDirectory = project.folder
+        timeoutNanoseconds = try own.nanoseconds("timeout")
+        guard timeoutNanoseconds ?? 1 > 0 else {
+            throw ComposeError("x-martlet.timeout must be longer than zero", at: settings["x-martlet"]?["timeout"]?.place)
+        }
         ignoresUnsupported = try own.flag("ignore_unsupported") ?? false
         var sources = sources
         sources.variable = { [outer = sources.variable] in outer($0) ?? project.variables[$0] }

@@ -128,6 +128,9 @@ public struct StackSettings: ClusterObject {
     /// The IDs of the networks that its deployers may attach its services to without reading them; sorted. The managers set it, and
     /// ignore it in requests. Needs `CommandLevel.networkGrants`.
     public var grantedNetworks: [String]?
+    /// Marks the record of a removed stack, which keeps its variables until its data is deleted. It has the named volumes that the
+    /// services mounted, because external ones lack the stack's label. The managers set it. Needs `CommandLevel.variableUse`.
+    public var keptForVolumes: [String]?
 
     public var name: String? { nil }
     /// The stack that this one belongs to, as its preview or its copy.
@@ -176,5 +179,6 @@ public struct StackSettings: ClusterObject {
         case claimant = "Claimant"
         case owner = "Owner"
         case grantedNetworks = "GrantedNetworks"
+        case keptForVolumes = "KeptForVolumes"
     }
 }

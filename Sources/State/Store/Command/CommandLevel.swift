@@ -109,6 +109,8 @@ public enum CommandLevel {
     public static let firstStarts = 16
     /// `VolumeSeed.updates`.
     public static let seedUpdates = 16
+    /// `Service.isRestored`, and what releases record about a half-deployed stack.
+    public static let stackBasis = 16
     /// `RejoinGrant`.
     public static let rejoinGrants = 16
     /// `DumpLoad`.
@@ -117,6 +119,8 @@ public enum CommandLevel {
     public static let learnedUsage = 16
     /// `StackSettings.grantedNetworks`.
     public static let networkGrants = 16
+    /// The variables that a release has, the inputs of kept sources, the values that an override hides, and the variables of removed stacks.
+    public static let variableUse = 16
     /// The level of managers that announce none.
     public static let first = 1
 }
