@@ -44,7 +44,9 @@ struct CommitDeployment {
                 if releases.current == nil { explainVariables(of: preview, parent) }
             }
             do {
-                return try await TemporaryFolder.with { try await deploy(source, settings, variables, releases, in: $0) }
+                return try await TemporaryFolder.with {
+                    try await deploy(source, settings, variables, releases, in: $0)
+                }
             } catch let error as EngineError where error.status == 412 && attempt < Retry.attempts {
                 session.console.line("\(stack) was changed during the build")
             } catch let error as EngineError where (502...504).contains(error.status) {
@@ -163,7 +165,9 @@ struct CommitDeployment {
         }
         var release = project.definition.release(prunes: true)
         // A commit that has not worked yet is deployed as a whole.
-        if keepsChanges, releases.lastComplete != nil, releases.inForce?.source == source { release.keepsChanges = true }
+        if keepsChanges, releases.lastComplete != nil, releases.inForce?.source == source {
+            release.keepsChanges = true
+        }
         release.source = source
         release.reason = reason
         release.basis = ReleaseSpec.Basis(settings.stack, newest: releases.last)

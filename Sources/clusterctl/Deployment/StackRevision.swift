@@ -23,19 +23,30 @@ struct StackRevision {
             guard !releases.isEmpty else { throw try await StackReleases.lack(of: stack, session) }
             guard !releases.followTemplate else { return try await runTemplate(reason: reason, edit: edit) }
             var release: ReleaseSpec
-            do { release = try await session.engine.edit(of: stack, reason: reason, edit) } catch let error as ComposeError {
+            do { release = try await session.engine.edit(of: stack, reason: reason, edit) } catch let error
+                as ComposeError
+            {
                 throw Failure("\(error)")
             }
             release.timeoutNanoseconds = timeout ?? release.timeoutNanoseconds
             let deployment = StackDeployment(release, files: .none, arguments)
-            if isPlan { try await deployment.plan(in: session) } else { try await deployment.run(in: session) }
+            guard !isPlan else {
+                try await deployment.plan(in: session)
+                return
+            }
+            // Another step has come between, and may still fail.
+            if try await session.engine.releases(of: stack).last?.isUnderWay == true {
+                throw EngineError.overtaken(in: stack)
+            }
+            try await deployment.run(in: session)
         }
     }
 
     private func runTemplate(reason: String, edit: (inout PushSettings) throws -> Void) async throws {
         let application = try await Application(installedAs: stack, session, edit: edit)
         try await application.withDefinition { definition in
-            let deployment = try await application.deployment(of: definition, as: .edit, reason: reason, arguments, session)
+            let deployment = try await application.deployment(
+                of: definition, as: .edit, reason: reason, arguments, session)
             if arguments.flag("plan") {
                 try await deployment.plan(in: session)
             } else {

@@ -155,7 +155,8 @@ package struct ServiceRoutes: Sendable {
         let replicas = service.spec.group?.role == .before ? nil : service.spec.replicas
         // A sleeping service without a node for each task could not wake.
         let sleeps = service.isAsleep && !wanted.isEmpty && wanted.allSatisfy { $0.status.state >= .assigned }
-        let desired = service.spec.isStopped || service.isRestored == true || sleeps ? 0 : replicas ?? jobs ?? UInt64(active)
+        let desired =
+            service.spec.isStopped || service.isRestored == true || sleeps ? 0 : replicas ?? jobs ?? UInt64(active)
         return ServiceStatus(
             runningTasks: UInt64(running), desiredTasks: desired, completedTasks: UInt64(completed),
             takenPorts: takenPorts(of: service, tasks, nodes),

@@ -47,6 +47,7 @@ package enum ComposeLifetime {
     }
 
     /// Leaves a failing one-time service as `restart: "no"` would: failed, and with a paused update that the next deployment repeats.
+    /// A rollback needs it until all managers know `Service.isRestored`.
     package static func endAttempts(of service: Service, in transaction: inout Transaction) throws {
         let failed = Set(failedAttempts(of: service, transaction.snapshot).map(\.id))
         guard !failed.isEmpty else { return }

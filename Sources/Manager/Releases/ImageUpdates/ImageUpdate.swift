@@ -32,7 +32,8 @@ struct ImageUpdate {
                 throw Failure("the stack has no release that worked. Deploy it with 'clusterctl stack deploy'")
             }
             if let failed = releases.unfinished.first {
-                throw Failure("release \(failed.number) has left the stack half deployed. Deploy it again, or roll it back")
+                throw Failure(
+                    "release \(failed.number) has left the stack half deployed. Deploy it again, or roll it back")
             }
             guard let author = snapshot.lastingAuthor(of: base) else {
                 throw Failure("the author of release \(base.number) was removed. Deploy the stack once more")

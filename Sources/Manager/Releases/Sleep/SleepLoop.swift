@@ -4,6 +4,7 @@ import Dispatcher
 import Model
 import Planning
 import Platform
+import Stacks
 import Store
 
 /// The leader's loop that puts idle stacks to sleep and wakes them. It writes the phases that `SleepPolicy` chooses, and the planners and

@@ -197,6 +197,8 @@ struct ReleaseWriter: Sendable {
             && former.template?.summary == spec.template?.summary && release.source == spec.source
             && release.digest == spec.digest && former.unresolved == spec.unresolved
             && release.incomplete == spec.incomplete
+            // An edit without effect is a release too. Otherwise a concurrent edit would not notice it.
+            && former.override?.revision ?? 0 >= spec.override?.revision ?? 0
             && api.snapshot.lastingAuthor(of: release) != nil
     }
 
@@ -246,15 +248,12 @@ extension Transaction {
     fileprivate mutating func renewDefinition(of release: StackRelease, by spec: ReleaseSpec) throws {
         guard snapshot.releases(of: release.stack).last == release, var content = get(ReleaseContent.self, release.id)
         else { return }
-        let former = try snapshot.spec(of: release)
-        var renewed = former
+        var renewed = try snapshot.spec(of: release)
         renewed.takeDefinition(of: spec)
         renewed.stack.files = spec.stack.files
         guard case let bytes = try Self.stored(renewed), bytes != content.spec.bytes else { return }
         content.spec = Base64Bytes(bytes)
         try put(content)
-        // No release is added, so the version of the settings tells a concurrent edit that its basis is gone.
-        if former.override != renewed.override, let settings = get(StackSettings.self, release.stack) { try put(settings) }
         var changed = release
         changed.sourceID = spec.keptSource?.id
         if changed != release { try put(changed) }

@@ -122,7 +122,9 @@ extension Transaction {
             try end(former, as: .replaced)
         }
         // These stay, so that a rollback and an edit are possible after any number of failures and edits.
-        let needed = [earlier.inForce?.number, earlier.lastComplete?.number, earlier.inForce?.incomplete, spec.incomplete]
+        let needed = [
+            earlier.inForce?.number, earlier.lastComplete?.number, earlier.inForce?.incomplete, spec.incomplete,
+        ]
         for old in earlier.dropLast(StackRelease.limit - 1) where !needed.contains(old.number) { try remove(old) }
         return release
     }

@@ -6,7 +6,9 @@ extension Shape {
             .mapping(["path": .list(.path), "project_directory": .path, "env_file": .list(.path)], short: ["path"])),
         "services": .named(service), "networks": .named(network), "volumes": .named(volume),
         "secrets": .named(file), "configs": .named(file), "models": .anything,
-        "x-martlet": .mapping(["failure_action": .value, "save_data": .value, "ignore_unsupported": .value, "timeout": .value]),
+        "x-martlet": .mapping([
+            "failure_action": .value, "save_data": .value, "ignore_unsupported": .value, "timeout": .value,
+        ]),
     ])
 
     /// The sections whose names other parts of a file refer to.

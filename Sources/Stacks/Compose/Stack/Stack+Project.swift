@@ -20,7 +20,8 @@ extension Stack {
         savesData = try own.flag("save_data")
         timeoutNanoseconds = try own.nanoseconds("timeout")
         guard timeoutNanoseconds ?? 1 > 0 else {
-            throw ComposeError("x-martlet.timeout must be longer than zero", at: settings["x-martlet"]?["timeout"]?.place)
+            throw ComposeError(
+                "x-martlet.timeout must be longer than zero", at: settings["x-martlet"]?["timeout"]?.place)
         }
         ignoresUnsupported = try own.flag("ignore_unsupported") ?? false
         var sources = sources

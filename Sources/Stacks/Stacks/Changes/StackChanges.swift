@@ -39,7 +39,9 @@ package struct StackChanges {
 
         fileprivate mutating func restore() {
             isRestored = true
-            guard let existing, existing.isRestored != true else { return }
+            guard let existing, existing.isRestored != true || differences.contains(where: \.replacesTasks) else {
+                return
+            }
             // This outdates all its tasks, so that it runs when the withdrawn definition is deployed again.
             spec.taskTemplate.forceUpdate = (existing.spec.taskTemplate.forceUpdate ?? 0) &+ 1
         }

@@ -90,7 +90,9 @@ private struct EditedSource {
         let without = Dictionary(plain.map { ($0.name, $0.spec) }) { first, _ in first }
         for service in all {
             definitions[service.name] =
-                try without[service.name].flatMap { try known[service.name]?.applying(changesFrom: $0, to: service.spec) }
+                try without[service.name].flatMap {
+                    try known[service.name]?.applying(changesFrom: $0, to: service.spec)
+                }
                 ?? service.spec
         }
     }
@@ -101,6 +103,13 @@ private struct EditedSource {
         source.hiddenValues = Set(source.hiddenValues + failed.hiddenValues).sorted()
         former.stack.services += services
         former.stack.files += spec.stack.files
+    }
+}
+
+extension EngineError {
+    /// The refusal of a step whose stack has been changed since the step began.
+    package static func overtaken(in stack: String) -> EngineError {
+        EngineError(status: 412, message: "the stack \(stack) was changed in the meantime. Try again")
     }
 }
 

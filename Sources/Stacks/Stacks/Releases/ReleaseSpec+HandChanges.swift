@@ -14,18 +14,20 @@ extension ReleaseSpec {
         // A stack that is stopped as a whole starts as a whole.
         let isStopped = services.allSatisfy(\.spec.isStopped)
         // Absent services were removed by hand, or a failed release has not reached them.
-        var left = Set(known.keys.filter { present[$0] == nil })
+        spared = known.keys.filter { present[$0] == nil }
         let adopted = Set(basis.spec.stack.services.filter(\.isAdopted).map(\.name))
-        left.formUnion(present.keys.filter { new[$0] == nil && (known[$0] == nil || adopted.contains($0)) })
+        spared += present.keys.filter { new[$0] == nil && (known[$0] == nil || adopted.contains($0)) }
         for service in stack.services {
             let name = service.name
             guard let before = known[name] else { continue }
             let isNamed = try !SpecDifference.list(before, service.spec).isEmpty
-            guard let running = present[name], !withheld.contains(name) else {
-                if present[name] != nil && !isEdit { continue }
-                left.insert(name)
-                if present[name] != nil, basis.release.state == .done { images[name] = basis.spec.images[name] }
-                if isNamed, isEdit { omit(name, exists: present[name] != nil, basis) }
+            guard let running = present[name] else {
+                if isNamed, isEdit { omit("the change of \(name), which does not exist", basis) }
+                continue
+            }
+            guard !withheld.contains(name) else {
+                // An upgrade deploys the source, and so writes the service as that defines it.
+                if isEdit { withhold(running, isNamed: isNamed, basis) }
                 continue
             }
             let own = objects.asDefined(running, by: before, hasPortRanges: !service.portRanges.isEmpty)
@@ -35,15 +37,25 @@ extension ReleaseSpec {
             // An edit neither retries nor waits for a failing service that it does not name.
             let isFailing = isEdit && (running.lacksTasks || running.hasFailedUpdate)
             guard !isNamed, running.spec.isStopped ? !isStopped : isFailing else { continue }
-            left.insert(name)
+            spared.append(name)
             images[name] = Image(name: running.spec.pinnedImage.description)
         }
-        spared = left.sorted()
+        spared.sort()
     }
 
-    private mutating func omit(_ name: String, exists: Bool, _ basis: StackBasis) {
-        let reason = exists ? "which would run a definition that has failed or was taken back" : "which does not exist"
-        stack.omissions.append(Omission("the change of \(name), \(reason)", remedy: basis.release.redeployAdvice))
+    /// Leaves a one-time service as it is. The release has the image that last worked, if one has.
+    private mutating func withhold(_ service: Service, isNamed: Bool, _ basis: StackBasis) {
+        let name = service.name ?? ""
+        spared.append(name)
+        let recorded = basis.release.state == .done ? basis.spec.images[name]?.name : nil
+        let image = recorded ?? (basis.unfinished.isEmpty ? service.spec.pinnedImage.description : nil)
+        images[name] = image.map { Image(name: $0) }
+        guard isNamed else { return }
+        omit("the change of \(name), which would run a definition that has failed or was taken back", basis)
+    }
+
+    private mutating func omit(_ change: String, _ basis: StackBasis) {
+        stack.omissions.append(Omission(change, remedy: basis.release.redeployAdvice))
     }
 
     /// A line for each setting that users have changed by hand, and that this release sets back.

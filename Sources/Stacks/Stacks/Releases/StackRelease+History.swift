@@ -27,7 +27,8 @@ extension [StackRelease] {
     package var halfDeployedNote: String? {
         guard let release = unfinished.first(where: { $0.state == .failed }) else { return nil }
         let rollback = lastComplete == nil ? "" : ". To take it back, run 'clusterctl stack rollback \(release.stack)'"
-        return "\(release.stack) is half deployed, because release \(release.number) has failed. This step starts from what "
+        return
+            "\(release.stack) is half deployed, because release \(release.number) has failed. This step starts from what "
             + "each service runs, and does not complete that release\(rollback)"
     }
 

@@ -117,7 +117,10 @@ struct Application {
     /// The deployment of its definition. It keeps what users have changed by hand.
     ///
     /// - Parameter arguments: with the options of `ConvergenceWait`.
-    func deployment(of definition: StackDefinition, as step: ReleaseSpec.Step = .upgrade, reason: String, _ arguments: Arguments, _ session: Session)
+    func deployment(
+        of definition: StackDefinition, as step: ReleaseSpec.Step = .upgrade, reason: String, _ arguments: Arguments,
+        _ session: Session
+    )
         async throws -> StackDeployment
     {
         var release = definition.release(prunes: true)
@@ -141,7 +144,8 @@ struct Application {
     func run(_ given: StackDeployment, _ session: Session) async throws {
         let newest = try await session.engine.releases(of: name).last
         let (former, wanted) = (storedVariables, project.variables)
-        let conflict = EngineError(status: 412, message: "the stack \(name) was changed in the meantime. Try again")
+        let conflict = EngineError.overtaken(in: name)
+        guard releases == nil || newest?.isUnderWay != true else { throw conflict }
         try await session.engine.editSettings(of: name) { stored in
             guard stored.variables == former else { throw conflict }
             stored.variables = wanted
@@ -166,7 +170,9 @@ struct Application {
     }
 
     /// The variables to return to after a deployment has failed; nil if services may have the new ones.
-    private func variables(after error: any Error, since former: StackRelease?, _ session: Session) async -> [String: StackSettings.Variable]? {
+    private func variables(after error: any Error, since former: StackRelease?, _ session: Session) async -> [String:
+        StackSettings.Variable]?
+    {
         if (error as? EngineError)?.status == 412 { return storedVariables }
         guard let releases = try? await session.engine.releases(of: name) else { return nil }
         // Without a release, nothing has got the new values.

@@ -59,7 +59,9 @@ import Testing
             return Service(id: service.key, createdAt: .zero, spec: spec)
         }
         let state = StackState(services: services)
-        try next.continuing(former, isDone: isDone, in: state)
+        var release = StackRelease(stack: "shop", number: 1, reason: "deploy", at: .zero)
+        release.state = isDone ? .done : .failed
+        try next.continuing(StackBasis([release]) { _ in former }, in: state)
         #expect(next.dueReruns(in: state) == (isDone ? [] : ["web"]))
     }
 }

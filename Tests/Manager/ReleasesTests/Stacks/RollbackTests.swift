@@ -36,11 +36,12 @@ struct RollbackTests {
         return world
     }
 
-    private func rollback(in world: World) throws -> ReleaseSpec {
-        try world.snapshot.rollback(to: try #require(world.snapshot.get(StackRelease.self, "shop.1")))
+    private func rollback(in world: World, restores: Bool = true) throws -> ReleaseSpec {
+        try world.snapshot.rollback(
+            to: try #require(world.snapshot.get(StackRelease.self, "shop.1")), restores: restores)
     }
 
-    @Test(arguments: ["once:1", "server:1"]) func failingServiceEndsIfItsEarlierVersionHasCompleted(image: String)
+    @Test(arguments: ["once:1", "server:1"]) func failingMigrationEndsWhileManagersCannotRestoreIt(image: String)
         throws
     {
         var world = try world(image: image)
@@ -48,7 +49,8 @@ struct RollbackTests {
         try world.settle()
         // The failures fill the history of tasks.
         for _ in 1...5 { try world.fail("shop_app") }
-        let spec = try rollback(in: world)
+        #expect(try rollback(in: world).restored == (image == "once:1" ? ["shop_app"] : []))
+        let spec = try rollback(in: world, restores: false)
         try world.commit { _ = try $0.add(spec, by: author, origin: 1) }
         try world.settle()
         #expect(spec.spared == (image == "once:1" ? ["shop_app"] : []))
@@ -56,6 +58,28 @@ struct RollbackTests {
         try world.updateService("shop_app") { $0.taskTemplate.forceUpdate = 1 }
         try world.settle()
         #expect(world.running("shop_app").count == 1)
+    }
+
+    @Test(arguments: [RestartPolicy.Condition.none, .any])
+    func restoredServiceGetsNoTaskAndOnlyAMigrationMayFinish(condition: RestartPolicy.Condition) throws {
+        var world = try world(image: "once:1")
+        try world.updateService("shop_app") {
+            $0.taskTemplate.containerSpec?.image = "next:1"
+            $0.taskTemplate.restartPolicy = RestartPolicy(condition: condition)
+        }
+        try world.settle()
+        let withdrawn = world.running("shop_app").map(\.id)
+        try #require(withdrawn.count == 1)
+        try world.change(Service.self, "shop_app") { service in
+            service.spec.taskTemplate.containerSpec?.image = "once:1"
+            service.spec.taskTemplate.forceUpdate = 1
+            service.specVersion = service.version
+            service.isRestored = true
+        }
+        try world.changeLeader()
+        try world.settle()
+        #expect(world.running("shop_app").map(\.id) == (condition == .any ? [] : withdrawn))
+        #expect(!world.snapshot.tasks(ofService: "shop_app").contains { $0.spec.forceUpdate == 1 })
     }
 
     @Test func serviceKeepsItsSentFilesOnlyAfterAMove() throws {

@@ -1,0 +1,201 @@
+import Compose
+import ControlAPI
+import HTTP
+import Model
+import Platform
+import Store
+import Testing
+
+@testable import APIClient
+@testable import ManagerTestSupport
+@testable import Stacks
+
+/// Edits and rollbacks after a release has failed. No planner runs, so a service with a replica fails by the time limit.
+@Suite(.timeLimit(.minutes(15))) struct FailedReleaseTests {
+    private static let first = ["web: {image: 'web:1', deploy: {replicas: 0}}"]
+    private static let second = [
+        "web: {image: 'web:2', volumes: ['uploads:/uploads'], deploy: {replicas: 0}}",
+        "db: {image: 'db:1', deploy: {replicas: 0}}", "worker: {image: 'bad:1'}",
+    ]
+
+    /// `web` waits for a migration that completes at once, or never.
+    private static func migration(_ version: Int, completes: Bool = true) -> [String] {
+        [
+            "migrate: {image: 'web:\(version)', deploy: {replicas: \(completes ? 0 : 1)}}",
+            "web: {image: 'web:\(version)', deploy: {replicas: 0}, \(awaitsMigration)}",
+        ]
+    }
+
+    private static let awaitsMigration = "depends_on: {migrate: {condition: service_completed_successfully}}"
+
+    @Test(arguments: [true, false]) func editChangesOnlyWhatItNames(hasWorked: Bool) async throws {
+        try await Shop.run { shop in
+            if hasWorked { try await shop.deploy(Self.first) }
+            try await shop.deploy(Self.second)
+            let failed = try #require(shop.releases.last).number
+            for service in ["db", "web"] {
+                let before = shop.specs
+                let plan = try await shop.edit { try $0.set(["environment", "A"], of: service, to: "1") }
+                #expect(plan.notes.first?.hasPrefix("shop is half deployed, because release \(failed)") == true)
+                #expect(try shop.differences(from: before) == ["shop_\(service) ContainerSpec.Env"])
+                #expect(shop.releases.last?.state == .done && shop.releases.last?.incomplete == failed)
+            }
+            #expect(shop.releases.rollbackTarget?.number == failed + 1)
+            try await shop.deploy(Self.second.dropLast())
+            #expect(shop.releases.unfinished.isEmpty && shop.specs["shop_worker"] == nil)
+        }
+    }
+
+    @Test(arguments: [true, false]) func failedEditReturnsToTheStateBefore(hasWorked: Bool) async throws {
+        try await Shop.run { shop in
+            if hasWorked { try await shop.deploy(Self.first) }
+            try await shop.deploy(Self.second)
+            try await shop.users.update("shop_web") { $0.taskTemplate.containerSpec?.user = "repair" }
+            let before = shop.specs
+            try await shop.edit {
+                $0.edit("services: {web: {user: other}, db: {deploy: {replicas: 1}}, more: {image: 'more:1'}}")
+            }
+            #expect(shop.releases.suffix(2).map(\.state) == [.failed, .done])
+            #expect(try shop.differences(from: before).isEmpty)
+            #expect(try await shop.engine.settings(of: "shop").override?.isEmpty == true)
+            try await shop.edit { try $0.set(["user"], of: "db", to: "1") }
+            #expect(try shop.differences(from: before) == ["shop_db ContainerSpec.User"])
+        }
+    }
+
+    @Test func editNeitherRunsAFailedMigrationNorCreatesWhatWaitsForIt() async throws {
+        try await Shop.run { shop in
+            let waiting = "new: {image: 'web:2', \(Self.awaitsMigration)}"
+            try await shop.deploy(Self.migration(1))
+            try await shop.deploy(Self.migration(2, completes: false) + [waiting])
+            let before = shop.specs
+            let plan = try await shop.edit { $0.edit("services: {web: {user: a}, migrate: {user: a}}") }
+            #expect(try shop.differences(from: before) == ["shop_web ContainerSpec.User"])
+            #expect(plan.release.stack.omissions.map(\.change).contains { $0.hasPrefix("the change of shop_migrate") })
+            await #expect(throws: Failure.self) {
+                try await shop.engine.servicesToRestart(in: "shop", named: ["migrate"])
+            }
+            #expect(try await shop.engine.servicesToRestart(in: "shop", named: []).map(\.name) == ["shop_web"])
+        }
+    }
+
+    @Test(arguments: 1...4) func rollbackRestoresAMigrationWithoutRunningIt(proposalsOfFirstLeader: Int) async throws {
+        try await Shop.run { shop in
+            try await shop.deploy(Self.migration(1))
+            try await shop.deploy(Self.migration(2, completes: false))
+            try await shop.engine.call(.post, ["cluster", "stacks", "shop", "rollback"])
+            try await shop.users.site.lead(for: proposalsOfFirstLeader, appliesLast: true)
+            try await shop.users.site.lead()
+            let restored = try #require(shop.users.site.services["shop_migrate"])
+            #expect(shop.releases.last?.state == .done && restored.spec.pinnedImage.tag == "1")
+            #expect(restored.isRestored == true && restored.spec.taskTemplate.forceUpdate == 1)
+            try await shop.deploy(Self.migration(2))
+            let again = try #require(shop.users.site.services["shop_migrate"])
+            #expect(again.isRestored == nil && again.spec.pinnedImage.tag == "2")
+        }
+    }
+
+    @Test func deploymentKeepsAWithdrawnBuildFromAMigrationThatAnOlderRollbackHasSpared() async throws {
+        let cluster = try await ReleaseCluster()
+        let file = { (variable: Int) in
+            "services: {migrate: {image: 'web:1', environment: [V=\(variable)], restart: 'no', deploy: {replicas: 0}}}"
+        }
+        for digest in ["1", "2"] { try await cluster.deploy(file(1), digest: digest) }
+        let basis = try #require(try await cluster.engine().basis(of: "shop"))
+        let withdrawn = try #require(basis.spec.images["shop_migrate"]?.name)
+        var first = try cluster.cluster.snapshot.spec(of: cluster.releases[0])
+        first.spared = ["shop_migrate"]
+        var rollback = StackRelease(stack: "shop", number: 3, reason: "rollback to 1", at: .zero)
+        rollback.origin = 1
+        rollback.state = .done
+        var next = try ReleaseCluster.spec(file(2))
+        next.images["shop_migrate"] = .init(name: withdrawn, former: withdrawn)
+        next.avoidWithdrawnImages(
+            since: try #require(StackBasis(cluster.releases + [rollback]) { _ in first }),
+            present: Array(cluster.services.values))
+        #expect(next.images["shop_migrate"]?.digest?.last == "1" && next.spared.isEmpty)
+    }
+
+    @Test func editWithoutEffectStillRefusesAConcurrentOne() async throws {
+        try await Shop.run { shop in
+            try await shop.deploy(Self.first)
+            let late = try await shop.engine.edit(of: "shop", reason: "edit") { $0.override?.edit("# second\n") }
+            try await shop.edit { $0.edit("# first\n") }
+            let error = await #expect(throws: EngineError.self) { try await shop.send(late) }
+            #expect(error?.status == 412)
+        }
+    }
+
+    @Test func rollbackThatHasFailedIsRepeatedWithTheSameTarget() {
+        let releases = [(1, StackRelease.State.done), (2, .done), (1, .failed)].enumerated().map { index, entry in
+            var release = StackRelease(stack: "shop", number: index + 1, reason: "", at: .zero)
+            release.origin = entry.0
+            release.state = entry.1
+            return release
+        }
+        #expect(releases.rollbackTarget?.number == 1 && releases.inForce?.number == 2)
+    }
+
+    @Test func planSetsBackNeitherPlatformsNorWhatAFailedReleaseHasWritten() async throws {
+        try await Shop.run { shop in
+            try await shop.deploy(Self.first)
+            try await shop.deploy(Self.second)
+            try await shop.users.update("shop_web") { spec in
+                spec.taskTemplate.placement = try? JSON.decode(
+                    Placement.self, from: Array(#"{"Platforms":[{"Architecture":"amd64","OS":"linux"}]}"#.utf8))
+                spec.taskTemplate.containerSpec?.user = "hand"
+            }
+            #expect(try await shop.deploy(Self.first).setBack == ["shop_web ContainerSpec.User: hand -> none"])
+        }
+    }
+}
+
+/// The stack `shop`, whose releases may fail.
+private struct Shop {
+    let users: StackUsers
+
+    var engine: EngineClient { users.site.engine() }
+    var releases: [StackRelease] { users.site.releases }
+    var specs: [String: ServiceSpec] { users.site.services.mapValues(\.spec) }
+
+    static func run(_ body: (Shop) async throws -> Void) async throws {
+        try await StackUsers.run { try await body(Shop(users: $0)) }
+    }
+
+    @discardableResult
+    func deploy(_ services: some Collection<String>) async throws -> Continuation {
+        let lines = ["x-martlet: {timeout: 100ms}", "volumes: {uploads: {}}", "services:"] + services.map { "  " + $0 }
+        let text = ComposeText(compose: lines.joined(separator: "\n"), settings: try await engine.settings(of: "shop"))
+        return try await send(try text.definition(of: "shop").release(prunes: true))
+    }
+
+    @discardableResult
+    func edit(_ change: (inout StackOverride) throws -> Void) async throws -> Continuation {
+        let draft = try await engine.edit(of: "shop", reason: "edit") { settings in
+            var override = try #require(settings.override)
+            try change(&override)
+            settings.override = override
+        }
+        return try await send(draft)
+    }
+
+    @discardableResult
+    func send(_ draft: ReleaseSpec) async throws -> Continuation {
+        let continuation = try await engine.continuation(of: draft)
+        var release = continuation.release
+        let changes = try StackChanges(release.stackToWrite, from: await StackState.load(engine))
+        release.note(changes, built: []) { _ in false }
+        try await engine.call(.post, EngineClient.releases(of: "shop"), json: release)
+        try await users.site.lead()
+        return continuation
+    }
+
+    /// The services that were created or removed, and the settings that differ.
+    func differences(from before: [String: ServiceSpec]) throws -> [String] {
+        let now = specs
+        return try Set(before.keys).union(now.keys).sorted().flatMap { name -> [String] in
+            guard let old = before[name], let new = now[name] else { return [name] }
+            return try SpecDifference.list(old, new).map { "\(name) \($0.path)" }
+        }
+    }
+}
