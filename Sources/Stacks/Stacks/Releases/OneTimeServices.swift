@@ -135,10 +135,11 @@ extension Service {
 }
 
 extension ServiceSpec {
-    /// Members of a group run with their main service, and some jobs wait for a schedule or a command.
-    fileprivate var isStartedByDeployment: Bool {
-        group == nil && !["martlet.schedule", "martlet.job.parameters"].contains { labels?[$0] != nil }
-    }
+    /// Whether a schedule or a command starts the job, and not a deployment.
+    var waitsForTrigger: Bool { ["martlet.schedule", "martlet.job.parameters"].contains { labels?[$0] != nil } }
+
+    /// Members of a group run whenever the tasks of their main service start.
+    fileprivate var isStartedByDeployment: Bool { group == nil && !waitsForTrigger }
 
     fileprivate var isNeverRestarted: Bool { taskTemplate.restartPolicy?.condition == RestartPolicy.Condition.none }
 }
