@@ -15,6 +15,12 @@ enum StackChangesView {
         for change in changes.services {
             lines += change.portHandovers.map { "~ \($0.handoverText)" }
             let steps = tasks[change.spec.name ?? ""].map { PlannedChange.steps($0) } ?? []
+            if change.isRestored {
+                let sign = change.existing == nil ? "+" : "~"
+                lines += ["\(sign) service \(change.service.name)  \(StackChanges.ServiceChange.restoredText)"]
+                lines += change.differences.map { "    \($0.path): \($0.text)" }
+                continue
+            }
             guard let existing = change.existing else {
                 lines += ["+ service \(change.spec.name ?? "")  \(summary(change.spec))"] + steps
                 continue

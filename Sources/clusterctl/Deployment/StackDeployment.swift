@@ -8,7 +8,7 @@ import Stacks
 
 /// The client's part of a deployment: it checks a stack, builds its images, sends it as a release and shows the progress.
 struct StackDeployment {
-    private let draft: ReleaseSpec
+    var draft: ReleaseSpec
     /// The command's arguments, with `--yes` and the options of `ConvergenceWait`.
     private let arguments: Arguments
     private let files: ProjectFiles.Choice
@@ -49,12 +49,12 @@ struct StackDeployment {
             // Managers repeat a warning about an image for each service that uses it.
             session.console = session.console.withoutRepeatedWarnings
             let (release, check) = try await prepare(session)
-            if release.source == nil, check.state.releases?.last?.source != nil {
+            if release.source == nil, check.state.releases?.basis?.source != nil {
                 session.console.warn(of: [
                     "\(stack.name) was deployed from git. Until its next push, it lacks the route and the labels that a push adds"
                 ])
             }
-            if release.template == nil, let template = check.state.releases?.last?.template {
+            if release.template == nil, let template = check.state.releases?.basis?.template {
                 session.console.warn(of: [
                     "\(stack.name) no longer follows the template \(template), and 'app upgrade' will refuse it"
                 ])
@@ -84,6 +84,7 @@ struct StackDeployment {
     func plan(in session: Session) async throws -> Bool {
         let continuation = try await session.engine.continuation(of: try await withLoginsAndFiles(session).release)
         var release = continuation.release
+        session.console.warn(of: continuation.notes)
         for hazard in continuation.hazards { session.console.line(Hazards.mark + hazard) }
         let state = try await StackState.load(session.engine, of: stack.name)
         let behind = await StackBuilds.leftBehind(release.stack, state, session)
@@ -145,7 +146,7 @@ struct StackDeployment {
         var (defined, layers) = try await withLoginsAndFiles(session)
         // Problems with the cluster are told before anything is built.
         let first = try await session.engine.continuation(of: defined)
-        session.console.warn(of: first.hazards)
+        session.console.warn(of: first.notes + first.hazards)
         var release = first.release
         let asked = await askingRegistries(first, session)
         var check = try await StackCheck.passed(by: release, session.engine) { state in

@@ -23,7 +23,8 @@ struct RecoveryReport {
         guard load.obstacle == nil, snapshot.isUp(record.nodeID), let service = snapshot.service(ofSlot: load.slot)
         else { return false }
         if load.operationID != nil, !load.files.isEmpty { return true }
-        guard !service.spec.isStopped, service.spec.replicas != 0, !service.isHeldBySleep else { return false }
+        guard !service.spec.isStopped, service.isRestored != true, service.spec.replicas != 0, !service.isHeldBySleep
+        else { return false }
         if now - record.updatedAt < Self.assignment { return true }
         let tasks = snapshot.taskSet(ofService: service.id).filter { $0.slotName == load.slot }
         // A node that has rejected a task may reject each one.

@@ -2,6 +2,7 @@ import ControlAPI
 package import Model
 import Planning
 import Platform
+import Stacks
 package import Store
 
 /// The leader's loop that begins backups by the schedule, runs them one at a time, and removes old ones.
@@ -230,7 +231,7 @@ public actor BackupLoop {
     private func saveSources(of backup: ClusterBackup, to repository: BackupRepository) async throws -> [String] {
         let missing = Set(try await storage.saveSources(to: repository, tag: backup.tag))
         let lacking = store.snapshot.all(StackRelease.self) { $0.sourceID.map(missing.contains) == true }
-        return lacking.filter { store.snapshot.releases(of: $0.stack).last == $0 }.map {
+        return lacking.filter { store.snapshot.releases(of: $0.stack).basis == $0 }.map {
             "the source of \($0.stack): no manager that is up has it. Deploy the stack once more"
         }
     }

@@ -15,7 +15,7 @@ package struct BackupOrder {
     package init(_ snapshot: Snapshot) {
         services = MountingServices(snapshot)
         for stack in Set(snapshot.all(Service.self).compactMap(\.spec.stack)) {
-            guard let release = snapshot.releases(of: stack).last, let spec = try? snapshot.spec(of: release) else {
+            guard let release = snapshot.releases(of: stack).basis, let spec = try? snapshot.spec(of: release) else {
                 continue
             }
             var byKey: [String: Int] = [:]

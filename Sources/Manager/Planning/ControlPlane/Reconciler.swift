@@ -110,6 +110,8 @@ package struct Reconciler {
             GroupOrchestrator.unmarkIfLeft(service, &draft)
             if service.spec.isStopped {
                 ServiceLifetime.stop(service, &draft)
+            } else if service.isRestored == true {
+                ServiceLifetime.windDown(service, &draft)
             } else if let member = service.spec.group {
                 GroupOrchestrator.plan(service, member, &draft)
                 if member.role == .beside { UpdateSupervisor.plan(id, &draft) }

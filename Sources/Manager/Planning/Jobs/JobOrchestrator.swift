@@ -144,6 +144,7 @@ enum JobOrchestrator {
     private static func begin(
         _ service: Service, after previous: ClusterTask?, number: Int?, nodeID: String?, _ draft: inout Draft
     ) {
+        guard service.isRestored != true || service.isRequested(service.jobStatus?.iteration.index ?? 0) else { return }
         noteExecution(of: service, &draft)
         if let previous, previous.jobIteration == service.jobStatus?.iteration {
             return RestartSupervisor.replace(previous, in: service, &draft)

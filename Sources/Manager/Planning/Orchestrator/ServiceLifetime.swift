@@ -19,6 +19,19 @@ enum ServiceLifetime {
         }
     }
 
+    /// Ends the attempts of a one-time service that a rollback has restored.
+    ///
+    /// A task that has started and is meant to exit may finish, because a migration that is cut off can corrupt its data.
+    static func windDown(_ service: Service, _ draft: inout Draft) {
+        for task in draft.snapshot.tasks(ofService: service.id)
+        where task.desiredState <= .running && !task.status.state.isTerminal && task.runsBeside != true {
+            let exits = service.spec.isJob || !task.spec.wantsRestart(after: .complete)
+            if !exits || task.status.state < .starting { draft.desire(.remove, of: task) }
+        }
+        // It records the end of the run, and begins those that users request.
+        if service.spec.isJob { JobOrchestrator.plan(service, &draft) }
+    }
+
     /// Removes the service of a one-time command whose client has gone.
     static func removeIfAbandoned(_ id: String, _ draft: inout Draft) {
         guard let service = draft.snapshot.get(Service.self, id), service.spec.isOneTimeCommand else { return }

@@ -88,9 +88,9 @@ enum TaskReaper {
                     && (task.runsBeside == true || task.jobIteration == service.jobStatus?.iteration)
             }
         }
-        if service.spec.taskTemplate.restartPolicy == nil {
+        if service.spec.stack != nil, !service.spec.isJob {
             // It tells a rollback that the earlier work is done, after any number of failures.
-            needed += slot.tasks.filter { $0.isFinal == true && $0.hasDoneItsWork }.suffix(1)
+            needed += slot.tasks.filter { $0.hasDoneItsWork }.suffix(1)
         }
         guard service.spec.group != nil else { return needed }
         // A slot can have two main tasks. The youngest task that belongs to each keeps it from getting another one.

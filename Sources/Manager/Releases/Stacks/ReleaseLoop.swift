@@ -144,14 +144,13 @@ struct ReleaseLoop: Sendable {
         let snapshot = transaction.snapshot
         let spec = try? snapshot.spec(of: release)
         if let spec, spec.automatic != nil { return try transaction.fail(update: release, spec, failure: failure) }
-        let target = snapshot.releases(of: release.stack).rollbackTarget
-        let rollback =
-            spec?.stack.rollsBack == true ? try? target.map { try snapshot.rollback(to: $0, after: spec) } : nil
+        let rollback = spec.flatMap { snapshot.automaticRollback(of: release, $0) }
         release.successor = rollback == nil ? nil : release.number + 1
         try transaction.end(release, as: .failed, failure: failure)
         if let rollback {
             _ = try transaction.add(
-                rollback, by: ReleaseAuthor(name: release.author, tokenID: release.tokenID), origin: target?.number)
+                rollback.spec, by: ReleaseAuthor(name: release.author, tokenID: release.tokenID),
+                origin: rollback.origin)
         }
     }
 }

@@ -71,8 +71,8 @@ enum StackSettingsRoutes {
         var answer = PushSettings(stack: settings, cluster: cluster)
         if api.proposer.reaches(level: CommandLevel.stackOwners) {
             if settings.preview == nil { answer.override = try view.snapshot.override(of: stack) ?? StackOverride() }
-            if let newest = view.snapshot.releases(of: stack).last, newest.sourceID != nil, answer.override != nil {
-                answer.editableServices = try view.snapshot.spec(of: newest).stack.services.map(\.name)
+            if let basis = try view.snapshot.basis(of: stack), basis.release.sourceID != nil, answer.override != nil {
+                answer.editableServices = basis.touched.union(basis.spec.stack.services.map(\.name)).sorted()
             }
             let secrets = view.snapshot.all(Secret.self) { $0.spec.labels?[StackLabel.name] == stack }
             answer.sharesDigests = Stack.sharesDigests(secretLabels: secrets.compactMap(\.spec.labels))

@@ -65,6 +65,7 @@ package struct StackCheck {
         if isChecked, !changes.services.isEmpty {
             plans.merge(try await planTogether(images: single.compactMapValues(\.image))) { _, together in together }
         }
+        for name in release.restored ?? [] { plans[name] = nil }
         // The deployment builds these first.
         let built = Set(stack.services.compactMap(\.build).flatMap(\.names))
         for (name, plan) in single where !built.contains(PinnedImage(plan.image ?? "").familiarName) {

@@ -18,7 +18,7 @@ extension ReleaseSpec {
             var spec = service.spec
             spec.endpointSpec?.ports = (service.spec.endpointSpec?.ports ?? []) + service.portRanges.map(\.port)
             let older =
-                returnsData == true
+                returnsData == true || restored?.contains(service.name) == true
                 ? nil
                 : byName[service.name].flatMap {
                     olderImage(of: service, than: $0.spec, isRollback: returnsData != nil)

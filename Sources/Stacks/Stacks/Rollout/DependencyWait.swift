@@ -41,6 +41,8 @@ struct DependencyWait {
         var former: Set<String>?
         try await poll(name) { reading, elapsed in
             guard let reading else { throw Failure("the service \(name) was removed in the meantime") }
+            // A rollback has restored a definition that completed earlier.
+            if reading.service.isRestored == true { return true }
             let isFirstReading = former == nil
             // What failed before is no news.
             former = former ?? Convergence.ended(reading.tasks)

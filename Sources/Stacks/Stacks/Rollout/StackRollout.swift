@@ -284,6 +284,7 @@ package struct StackRollout {
                 of: (made.warnings ?? []).filter { !isEarly || !$0.hasPrefix(bytes: WarningStart.missingMainService) })
         }
         try await update(existing, to: spec)
+        if change.isRestored { return report(.init("service \(name) \(StackChanges.ServiceChange.restoredText)")) }
         let isRerun =
             change.differences.isEmpty && release.images[name]?.isBuilt != true
             && release.images[name]?.gainsDigest != true
@@ -299,7 +300,7 @@ package struct StackRollout {
                 throw Overtaken(
                     cause: Failure("\(spec.name ?? "") was changed in the meantime", hint: "Run the command again."))
             }
-            let query = keepsImage ? [] : self.query(for: spec)
+            let query = self.query(for: spec, keepsImage: keepsImage)
             let headers = keepsImage ? release.login(for: spec) : self.headers(for: spec)
             warn(of: try await engine.update(current, to: spec, query: query, headers: headers))
         }
@@ -316,9 +317,11 @@ package struct StackRollout {
 
     /// Has the manager take its own image, even if another node has one of that name with a later time. `StackCheck` has made
     /// sure that a service which still has one of the routes gives it up.
-    private func query(for spec: ServiceSpec) -> [(String, String?)] {
-        (release.images[spec.name ?? ""]?.isBuilt == true ? [("justBuilt", "1")] : [])
-            + (RouteSet.mayBeIn(spec) ? [("takeRoutes", "1")] : [])
+    private func query(for spec: ServiceSpec, keepsImage: Bool = false) -> [(String, String?)] {
+        let restore: [(String, String?)] = release.restored?.contains(spec.name ?? "") == true ? [("restore", "1")] : []
+        if keepsImage { return restore }
+        return (release.images[spec.name ?? ""]?.isBuilt == true ? [("justBuilt", "1")] : [])
+            + (RouteSet.mayBeIn(spec) ? [("takeRoutes", "1")] : []) + restore
     }
 
     /// The login, and the digest that the release has for the image. Only the leader's own calls can pass a digest in this way.

@@ -1,3 +1,4 @@
+import APIClient
 import Compose
 import HTTP
 import Model
@@ -33,10 +34,17 @@ enum StackDeploy: Command {
         ])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
+        // Standard input can be read only once.
+        let files = arguments.values("compose-file") + arguments.values("bundle")
+        guard !files.contains("-") else { return try await deploy(arguments, session) }
+        try await Retry.whileOvertaken { try await deploy(arguments, session) }
+    }
+
+    private static func deploy(_ arguments: Arguments, _ session: Session) async throws {
         let refreshesImages = try arguments.choice("resolve-image", of: ["changed", "always"]) == "always"
         try await StackFileArguments.withDefinition(arguments, session) { definition, files in
             var release = definition.release(prunes: arguments.flag("prune"))
-            release.timeoutNanoseconds = try arguments.nanoseconds("timeout")
+            release.timeoutNanoseconds = try arguments.nanoseconds("timeout") ?? release.timeoutNanoseconds
             var deployment = StackDeployment(release, files: files, arguments)
             deployment.buildsAll = arguments.flag("build")
             deployment.buildsOnWorker = arguments.flag("bundle")

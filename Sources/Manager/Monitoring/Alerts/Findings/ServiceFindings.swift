@@ -22,6 +22,8 @@ struct ServiceFindings {
     func all(_ time: inout SurveyTime) -> [Finding] {
         // Whoever runs a one-time command sees its result.
         guard !service.spec.isStopped, !service.spec.isOneTimeCommand else { return [] }
+        // Its failures were those of a definition that is taken back.
+        if service.isRestored == true { return service.lastResult?.cause == .request ? [run].compactMap(\.self) : [] }
         let health = ServiceHealth(of: service, in: snapshot, limits, &time)
         var (tasks, memory, update) = (tasks(health, &time), memory(health, &time), update(&time))
         if health.trouble?.task.ranOutOfMemory == true { Self.cover(&tasks, by: &memory) }

@@ -57,7 +57,7 @@ struct VariableChange {
         try await warnOfUnused()
     }
 
-    private var isPushed: Bool { releases.last { $0.state == .done }?.source != nil }
+    private var isPushed: Bool { releases.inForce?.source != nil }
 
     private func release(changesOverride: Bool) async throws {
         do {
@@ -116,10 +116,10 @@ struct VariableChange {
         }
     }
 
-    /// The names of the variables that the newest release has used; nil if it does not say.
+    /// The names of the variables that the release in force has used; nil if it does not say.
     private func usedNames() async throws -> [String]? {
-        guard let newest = try await session.engine.releases(of: stack).last else { return nil }
-        return try await session.engine.spec(of: newest).variableNames
+        guard let basis = try await session.engine.releases(of: stack).basis else { return nil }
+        return try await session.engine.spec(of: basis).variableNames
     }
 
     /// A variable has one value in the whole stack, although `--service` names one receiver.
