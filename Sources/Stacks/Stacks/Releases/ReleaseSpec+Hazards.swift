@@ -22,7 +22,7 @@ extension ReleaseSpec {
         let byName = present.byName
         let others = written.flatMap { service in
             let older =
-                returnsData == true
+                returnsData == true || restored?.contains(service.name) == true
                 ? nil
                 : byName[service.name].flatMap {
                     olderImage(of: service, than: $0.spec, isRollback: returnsData != nil)
