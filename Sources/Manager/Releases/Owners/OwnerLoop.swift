@@ -3,6 +3,7 @@ import ControlAPI
 import Model
 import Planning
 import Platform
+import Stacks
 import Store
 
 /// The leader's loop that gives existing stacks their owners once all managers are upgraded. It changes no service.

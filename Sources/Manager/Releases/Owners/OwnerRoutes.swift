@@ -4,6 +4,7 @@ import HTTP
 import Model
 import Planning
 import Platform
+import Stacks
 import Store
 
 /// The owners of stacks and of their images, and the work that goes on in a user's name.
