@@ -13,8 +13,8 @@ import Testing
 @testable import Releases
 @testable import Stacks
 
-/// The leader's routes and its release loop over a state in memory. No planner runs, so a service without replicas converges at once,
-/// and one with replicas never does.
+/// The leader's routes and its release loop over a state in memory. Unless its clock runs the planners, a service without replicas
+/// converges at once, and one with replicas never does.
 final class ReleaseCluster: Sendable {
     /// Each look at it is a millisecond later, and loops do not wait.
     private final class Clock: TimeSource {
@@ -48,13 +48,19 @@ final class ReleaseCluster: Sendable {
     }
 
     let cluster: TestCluster
-    private let clock = Clock()
+    private let clock: any TimeSource
 
     private let nodeClient: ClusterAPI.NodeClient?
 
-    init(nodeClient: ClusterAPI.NodeClient? = nil) async throws {
+    convenience init(nodeClient: ClusterAPI.NodeClient? = nil) async throws {
+        self.init(try await TestCluster(), clock: nil, nodeClient: nodeClient)
+    }
+
+    /// - Parameter clock: the clock by which releases wait; nil for one that moves a millisecond with each reading.
+    init(_ cluster: TestCluster, clock: (any TimeSource)?, nodeClient: ClusterAPI.NodeClient?) {
+        self.cluster = cluster
+        self.clock = clock ?? Clock()
         self.nodeClient = nodeClient
-        cluster = try await TestCluster()
         cluster.members.set(level: CommandLevel.current)
     }
 
@@ -70,8 +76,10 @@ final class ReleaseCluster: Sendable {
             })
     }
 
-    func engine(as token: String? = nil) -> EngineClient {
+    /// - Parameter configure: can give the leader a feature that works.
+    func engine(as token: String? = nil, configure: (inout ClusterAPI) -> Void = { _ in }) -> EngineClient {
         var api = api(cluster.proposer)
+        configure(&api)
         // No time limit for an answer of a node ends by itself.
         if nodeClient != nil { api.clock = cluster.time }
         return EngineClient(api, as: ReleaseAuthor(name: "jane", tokenID: token))

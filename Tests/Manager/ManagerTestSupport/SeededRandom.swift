@@ -1,3 +1,4 @@
+import Foundation
 import Synchronization
 
 @testable import Planning
@@ -7,6 +8,13 @@ struct SeededRandom {
     private var state: UInt64
 
     init(seed: UInt64) { state = seed &* 0x2545_F491_4F6C_DD1D &+ 1 }
+
+    /// The seeds of a test: as many as `MARTLET_SEEDS` says, the one that it names as `=99`, or else the usual ones.
+    static func seeds(usually usual: [UInt64]) -> [UInt64] {
+        let wanted = ProcessInfo.processInfo.environment["MARTLET_SEEDS"] ?? ""
+        if wanted.hasPrefix("="), let seed = UInt64(wanted.dropFirst()) { return [seed] }
+        return UInt64(wanted).map { Array(1...max(1, $0)) } ?? usual
+    }
 
     mutating func next() -> UInt64 {
         state &+= 0x9E37_79B9_7F4A_7C15

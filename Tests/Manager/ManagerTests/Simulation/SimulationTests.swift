@@ -1,4 +1,3 @@
-import Foundation
 import Model
 import Platform
 import Store
@@ -10,13 +9,8 @@ import Testing
 @testable import Planning
 
 @Suite(.timeLimit(.minutes(10)), .besideOthers) struct SimulationTests {
-    /// Twelve, and what has found something: 31, a rollback that stopped a task of the spec that it went back to. Or as many as
-    /// `MARTLET_SEEDS` says, or the one that it names as `=99`.
-    static let seeds: [UInt64] = {
-        let wanted = ProcessInfo.processInfo.environment["MARTLET_SEEDS"] ?? ""
-        if wanted.hasPrefix("="), let seed = UInt64(wanted.dropFirst()) { return [seed] }
-        return wanted.isEmpty ? Array(1...12) + [31] : Array(1...max(1, UInt64(wanted) ?? 12))
-    }()
+    /// Twelve, and what has found something: 31, a rollback that stopped a task of the spec that it went back to.
+    static let seeds = SeededRandom.seeds(usually: Array(1...12) + [31])
 
     @Test(arguments: seeds) func convergesWhateverHappens(seed: UInt64) async throws {
         var world = try World(seed: seed, nodes: 5)

@@ -1,14 +1,18 @@
 import Compose
-import ControlAPI
 import HTTP
 import Model
+import Planning
 import Platform
+import RouteLabels
 import Store
 import Synchronization
 import TestSupport
 import Testing
 
 @testable import APIClient
+@testable import Backups
+@testable import ControlAPI
+@testable import Dispatcher
 @testable import ManagerTestSupport
 @testable import Stacks
 
@@ -23,14 +27,38 @@ struct StackUsers {
         var setBack: [String] = []
         /// The paths of the settings that change, by service. A created or removed service has none.
         var changes: [String: [String]] = [:]
+        /// Whether the deployment says that the stack is up to date.
+        var isUpToDate = false
     }
 
+    /// Stands in for the builder.
+    struct Build {
+        /// The digest of the images that it builds; nil if the build fails.
+        let digest: String?
+    }
+
+    struct BuildFailure: Error {}
+
+    /// A release has failed. Its rollback, if it has one, has ended too.
+    struct ReleaseFailure: Error {
+        let plan: Plan
+        let cause: String
+    }
+
+    /// The `--timeout` of all releases.
+    static let timeout: Duration = .seconds(30)
+
     let site: ReleaseCluster
+    /// Nil if no tasks run.
+    let node: StandInNode?
+    private let backups: MemoryStorage
 
     var snapshot: Snapshot { site.cluster.snapshot }
 
     /// Runs a test with a manager that keeps sources in memory.
-    static func run(_ body: (StackUsers) async throws -> Void) async throws {
+    ///
+    /// - Parameter runsTasks: whether the planners run, and the manager runs tasks.
+    static func run(runsTasks: Bool = false, _ body: (StackUsers) async throws -> Void) async throws {
         let folder = try TemporaryDirectory("sources")
         let loop = try EventLoop(name: "sources")
         defer { loop.stop() }
@@ -45,12 +73,15 @@ struct StackUsers {
         }
         let client = HTTPClient(try server.listen(on: .unix(folder.file("s"))), loop: loop)
         defer { client.close() }
-        let site = try await ReleaseCluster { _, _ in client }
+        let cluster = try await TestCluster()
+        let node = runsTasks ? StandInNode(in: cluster) : nil
+        let site = ReleaseCluster(cluster, clock: node) { _, _ in client }
         var manager = TestCluster.node("m1")
         manager.spec.role = .manager
         manager.dispatchLevel = DispatchLevel.current
-        try await site.cluster.write { [manager] in try $0.put(manager) }
-        try await body(StackUsers(site: site))
+        if runsTasks { manager.features = .current }
+        try await cluster.write { [manager] in try $0.put(manager) }
+        try await body(StackUsers(site: site, node: node, backups: MemoryStorage(of: cluster.store)))
         await server.shutdown(within: .zero)
         _ = consume folder
     }
@@ -71,9 +102,16 @@ struct StackUsers {
         try spec(service).taskTemplate.containerSpec?.env?.sorted() ?? []
     }
 
+    /// The ranges of clients that each route of a stack admits; nil for a route that admits all.
+    func allowedRanges(of stack: String) -> [[String]?] {
+        snapshot.services(of: stack).flatMap { RouteSet(of: $0, ProxySettings()).routes }.map(\.options.allowedRanges)
+    }
+
     /// Deploys a source, as `stack deploy --prune`, a push or `app upgrade` does.
     @discardableResult
-    func deploy(_ stack: String, _ text: String, by way: Way = .files, as person: String? = nil) async throws -> Plan {
+    func deploy(_ stack: String, _ text: String, by way: Way = .files, as person: String? = nil, build: Build? = nil)
+        async throws -> Plan
+    {
         let settings = try await site.engine(as: person).settings(of: stack)
         var definition: StackDefinition
         if way == .files {
@@ -93,8 +131,11 @@ struct StackUsers {
                 in: folder.path, settings, variables: settings.stack.variables)
         }
         var release = definition.release(prunes: true)
-        release.keepsChanges = way == .template ? true : nil
-        return try await send(release, as: person)
+        if way == .template {
+            release.keepsChanges = true
+            release.stack.rollsBack = !snapshot.releases(of: stack).isEmpty
+        }
+        return try await send(release, as: person, build: build)
     }
 
     /// Deploys the kept source with a changed override, as `stack edit` does.
@@ -114,13 +155,19 @@ struct StackUsers {
             .release(prunes: true)
         release.basis = basis
         release.keepsChanges = true
+        release.stack.rollsBack = true
         return try await send(release, as: person)
+    }
+
+    /// Stores a variable, as `stack env set --no-release` does.
+    func store(_ name: String, value: String, in stack: String, as person: String? = nil) async throws {
+        try await site.engine(as: person).editSettings(of: stack) { $0.variables[name] = .init(value, isSecret: false) }
     }
 
     /// Stores a variable and gives it to the service `web`, as `stack env set --service` does.
     @discardableResult
     func set(_ name: String, to value: String, in stack: String, as person: String? = nil) async throws -> Plan {
-        try await site.engine(as: person).editSettings(of: stack) { $0.variables[name] = .init(value, isSecret: false) }
+        try await store(name, value: value, in: stack, as: person)
         return try await edit(stack, as: person) { try $0.set(["environment", name], of: "web", to: "${\(name)}") }
     }
 
@@ -132,8 +179,24 @@ struct StackUsers {
         change(&spec)
         try await site.engine(as: person).call(
             .post, ["services", service.id, "update"], query: [("version", "\(service.version.index)")], json: spec)
-        let paths = try SpecDifference.list(service.spec, spec).map(\.path)
-        return Plan(changes: paths.isEmpty ? [:] : [name: paths])
+        return Plan(changes: try Self.differences([name: service.spec], [name: spec]))
+    }
+
+    /// Replaces the tasks of the services that have not finished their work, as `stack restart` does.
+    func restart(_ stack: String, as person: String? = nil) async throws -> Plan {
+        var plan = Plan()
+        for service in snapshot.services(of: stack) {
+            let tasks = snapshot.tasks(ofService: service.id)
+            let isFinished =
+                tasks.max { $0.createdAt < $1.createdAt }?.isFinished == true
+                && !tasks.contains { $0.status.state == .running }
+            guard !isFinished, service.spec.taskTemplate.restartPolicy?.condition != RestartPolicy.Condition.none,
+                let name = service.name
+            else { continue }
+            try await update(name, as: person) { $0.taskTemplate.forceUpdate = ($0.taskTemplate.forceUpdate ?? 0) + 1 }
+            plan.changes[name] = []
+        }
+        return plan
     }
 
     @discardableResult
@@ -142,24 +205,96 @@ struct StackUsers {
         let release = try await engine.fetch(ReleaseSpec.self, path, query: [("to", "\(number)")])
         let changes = try await StackCheck.passed(by: release, engine) { try release.changes(from: $0) }.changes
         let hazards = await engine.hazards(of: release, over: snapshot.services(of: stack), returnsData: false)
-        try await engine.call(.post, path, query: [("to", "\(number)")])
-        try await site.lead()
-        return Plan(hazards: hazards, changes: Self.paths(changes))
+        let progress = try await engine.fetch(ReleaseProgress.self, path, query: [("to", "\(number)")], method: .post)
+        return try await follow(progress, of: Plan(hazards: hazards, changes: Self.paths(changes)))
     }
 
-    private func send(_ draft: ReleaseSpec, as person: String?) async throws -> Plan {
+    /// Saves the managers' state, as a backup does.
+    func backUp() async throws {
+        var backup = ClusterBackup(id: "\(site.cluster.store.applied.index)", at: site.cluster.time.wall)
+        backup.phase = .done
+        try await site.cluster.write { [backup] in
+            if $0.snapshot.backupConfiguration == nil { try $0.put(BackupConfiguration.example(at: start)) }
+            try $0.put(backup)
+        }
+        try backups.saveState(to: snapshot.backupRepository(.cluster), tags: [backup.tag])
+    }
+
+    /// Removes a stack and keeps its volumes, as `stack rm` does.
+    func remove(_ stack: String, as person: String? = nil) async throws {
+        let engine = site.engine(as: person)
+        try await engine.call(.delete, ["cluster", "stacks", stack], query: [("keepPreview", "1")])
+        for service in snapshot.services(of: stack) { try await engine.call(.delete, ["services", service.id]) }
+        try await node?.settle()
+        for network in snapshot.all(Network.self) where network.labels[StackLabel.name] == stack {
+            try await engine.call(.delete, ["networks", network.id])
+        }
+    }
+
+    /// Brings a removed stack back from the newest backup, as `backup restore` does after it has restored the data.
+    func restore(_ stack: String, as person: String? = nil) async throws -> Plan {
+        let (cluster, path) = (site.cluster, ["cluster", "stacks", stack, "restore"])
+        let dispatcher = Dispatcher(
+            store: cluster.store, proposer: cluster.proposer, clock: cluster.time, members: cluster.members,
+            logs: LogBroker())
+        let engine = site.engine(as: person) { api in
+            let term = LeaderTerm(api: api, dispatcher: dispatcher, members: cluster.members)
+            api.use(BackupFeature(term, storage: backups, drillNodes: nil, registries: nil))
+        }
+        let services = try await engine.fetch(StackRestore.self, path + ["plan"], method: .post).services
+        let plan = Plan(changes: Dictionary(uniqueKeysWithValues: services.map { ($0, []) }))
+        return try await follow(try await engine.fetch(ReleaseProgress.self, path, method: .post), of: plan)
+    }
+
+    private func send(_ draft: ReleaseSpec, as person: String?, build: Build? = nil) async throws -> Plan {
         let engine = site.engine(as: person)
         let continuation = try await engine.continuation(of: draft)
         var release = continuation.release
-        let changes = try await StackCheck.passed(by: release, engine) { [release] in
-            try StackChanges(release.stackToWrite, from: $0).sparing(release.spared)
+        release.timeoutNanoseconds = Self.timeout.nanoseconds
+        let built = Set(draft.stack.services.compactMap(\.build).flatMap(\.names))
+        let isOutdated = { (service: StackService) in
+            service.spec.namesImage(among: built)
+                && site.services[service.name]?.spec.pinnedImage.digest != build?.digest
+        }
+        let changes = try await StackCheck.passed(by: release, engine) { [release] state in
+            var state = state
+            state.failed.formUnion(release.dueReruns(in: state))
+            return try StackChanges(release.stackToWrite, from: state, built: built, resolvesImages: isOutdated)
+                .sparing(release.spared)
         }.changes
-        release.note(changes, built: []) { _ in false }
-        try await engine.call(.post, EngineClient.releases(of: release.stack.name), json: release)
+        let digests = try built.map { name in
+            guard let digest = build?.digest else { throw BuildFailure() }
+            return (name, digest)
+        }
+        release.note(changes, built: built, digests: Dictionary(uniqueKeysWithValues: digests), isRefreshed: isOutdated)
+        let plan = Plan(
+            hazards: continuation.hazards, setBack: continuation.setBack, changes: Self.paths(changes),
+            isUpToDate: changes.isEmpty && changes.leftOver.isEmpty)
+        let path = EngineClient.releases(of: release.stack.name)
+        return try await follow(
+            try await engine.fetch(ReleaseProgress.self, path, method: .post, json: release), of: plan)
+    }
+
+    /// - Throws: `ReleaseFailure`.
+    private func follow(_ progress: ReleaseProgress, of plan: Plan) async throws -> Plan {
         try await site.lead()
-        let made = try #require(snapshot.releases(of: release.stack.name).last)
-        try #require(made.state == .done, "\(made.failure ?? "")")
-        return Plan(hazards: continuation.hazards, setBack: continuation.setBack, changes: Self.paths(changes))
+        let release = try #require(snapshot.get(StackRelease.self, progress.release.id))
+        guard release.state == .done else { throw ReleaseFailure(plan: plan, cause: release.failure ?? "") }
+        return plan
+    }
+
+    /// The differences between services, in the form of `Plan.changes`. A service that only restarts has no paths.
+    static func differences(_ old: [String: ServiceSpec], _ new: [String: ServiceSpec]) throws -> [String: [String]] {
+        var result = Dictionary(
+            uniqueKeysWithValues: Set(old.keys).symmetricDifference(new.keys).map { ($0, [String]()) })
+        for (name, spec) in new {
+            guard let former = old[name], former != spec else { continue }
+            let paths = try SpecDifference.list(former, spec).map(\.path)
+            if !paths.isEmpty || former.taskTemplate.forceUpdate != spec.taskTemplate.forceUpdate {
+                result[name] = paths
+            }
+        }
+        return result
     }
 
     private static func paths(_ changes: StackChanges) -> [String: [String]] {

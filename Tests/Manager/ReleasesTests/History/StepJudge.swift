@@ -1,0 +1,192 @@
+/// Judges what one step has done to its stack, by the promises of the manual and the test's own model.
+struct StepJudge {
+    /// A promise that a step has broken.
+    struct Finding: CustomStringConvertible {
+        let promise: String
+        let detail: String
+
+        var description: String { "\(promise): \(detail)" }
+    }
+
+    let step: HistoryStep
+    /// As it was before the step.
+    let model: StackModel
+    let plan: StackUsers.Plan
+    let ending: HistoryStep.Ending
+    let before: StackView
+    let after: StackView
+    /// The stack's migrations that had run before the step.
+    let earlierMigrations: [Program]
+    /// Those that have run in the step.
+    let migrations: [Program]
+
+    func findings() throws -> [Finding] {
+        let changes = try StackUsers.differences(before.specs, after.specs)
+        let checks = [
+            "ending": checkEnding(), "plan": checkPlan(changes), settingsPromise: checkSettings(changes),
+            "tasks": checkTasks(), "migration": checkMigrations(), "stranger": checkAudience(),
+            "hazard": checkHazards(), "kept protection": checkKeptProtection(),
+        ]
+        return checks.sorted { $0.key < $1.key }.compactMap { promise, detail in
+            detail.map { Finding(promise: promise, detail: $0) }
+        }
+    }
+
+    private var isDone: Bool { ending == .done }
+
+    /// Whether the step is a deployment that has failed and stays as far as it has come.
+    var isLeftHalfway: Bool {
+        guard case .deploy(let source) = step, case .releaseFailed = ending else { return false }
+        return !model.rollsBack(source)
+    }
+
+    /// The settings that the step asks for. Each setting has its value from one of these.
+    private var wanted: [StackValues] {
+        switch step {
+        case .deploy(let source): return model.newStack(from: source, after: before)
+        case .rollBack(let number): return [model.worked[number]?.values ?? [:]]
+        case .restore: return [before.values] + (model.isHalfDeployed ? [model.inForce?.values ?? [:]] : [])
+        default:
+            var values = before.values
+            if let named = step.named { values[named.key] = named.value }
+            // The next release has a variable that was only stored.
+            let stored = after.variables.map { ("web.\($0)", $1) }.filter { step.isEdit && values[$0.0] != nil }
+            return [values, values.merging(stored) { $1 }]
+        }
+    }
+
+    // MARK: Endings and plans
+
+    /// A step succeeds unless it has an image that does not work, and one that brings such an image fails.
+    private func checkEnding() -> String? {
+        if case .refused(let reason) = ending { return "it was refused: \(reason)" }
+        if case .deploy(let source) = step, source.breaksBuild { return ending == .buildFailed ? nil : "it has built" }
+        guard step.isRelease else { return nil }
+        guard isDone else { return wanted.contains(where: \.isBroken) ? nil : "it has failed without a cause" }
+        // An edit need not repair what was broken before.
+        let brought = step.isEdit ? after.values.filter { before.values[$0.key] != $0.value } : after.values
+        return brought.isBroken ? "it has succeeded with an image that does not work" : nil
+    }
+
+    /// What has changed is what the plan said. A release that fails changes a part of that at most.
+    private func checkPlan(_ changes: [String: [String]]) -> String? {
+        var changes = changes
+        if case .restore = step { changes = after.specs.mapValues { _ in [] } }
+        let isPart = changes.allSatisfy { name, paths in
+            plan.changes[name].map { Set($0).isSuperset(of: paths) } == true
+        }
+        guard isDone ? changes != plan.changes : isLeftHalfway && !isPart else { return nil }
+        return "it said \(plan.changes), but the changes are \(changes)"
+    }
+
+    // MARK: Settings and tasks
+
+    private var settingsPromise: String {
+        if step.isEdit { return isDone ? "edit" : "failed edit" }
+        if case .deploy = step { return !isDone ? "failed deployment" : plan.isUpToDate ? "up to date" : "deployment" }
+        return step.kind
+    }
+
+    /// A step that succeeds has the settings that it asks for, and no others. One that fails is undone, unless it stays halfway.
+    private func checkSettings(_ changes: [String: [String]]) -> String? {
+        var allowed = isDone ? wanted : [before.values]
+        if case .releaseFailed = ending, !step.isEdit {
+            // The rollback of a deployment may set back changes by hand, as the deployment itself would have.
+            allowed += isLeftHalfway ? wanted : [model.inForce?.values ?? [:]]
+            if case .restore = step { allowed.append([:]) }
+        }
+        let keys = Set(allowed.flatMap(\.keys)).union(after.values.keys).sorted()
+        let wrong = keys.filter { key in !allowed.contains { $0[key] == after.values[key] } }
+        guard wrong.isEmpty else {
+            return wrong.map { "\($0) is \(after.values[$0] ?? "gone"), not \(allowed[0][$0] ?? "gone")" }
+                .joined(separator: "; ")
+        }
+        guard step.isEdit || ending == .buildFailed else { return nil }
+        // That includes restarts, and the settings that `values` lacks.
+        let edited = keys.filter { before.values[$0] != after.values[$0] }.map {
+            "\(model.name)_\($0.prefix { $0 != "." })"
+        }
+        let others = changes.filter { !edited.contains($0.key) }
+        return others.isEmpty ? nil : "it has also changed \(others)"
+    }
+
+    /// Each server whose image works has a task with that image.
+    private func checkTasks() -> String? {
+        let idle = after.services.filter { service in
+            service != "migrate" && !after.running.contains(service)
+                && Program(tag: after.values["\(service).image"] ?? "").fate == .works
+        }
+        return idle.isEmpty ? nil : "no task runs of \(idle)"
+    }
+
+    // MARK: Migrations
+
+    /// A migration runs only if the step names it, and a deployment that succeeds has run its own.
+    private func checkMigrations() -> String? {
+        let current = before.values["migrate.image"].map { Program(tag: $0) }
+        var named: [Program?] = []
+        switch step {
+        case .deploy(let source):
+            let isDue = current != source.migration || earlierMigrations.last != current || current?.fate != .works
+            if isDue || before.values["migrate.LOG"] != after.values["migrate.LOG"] { named = [source.migration] }
+            let hasRun = (current == source.migration ? earlierMigrations + migrations : migrations).contains(
+                source.migration)
+            if isDone, !hasRun { return "\(source.migration) has not run" }
+        case .editLog("migrate", _): named = [model.inForce?.source.migration]
+        case .restore:
+            named = [model.inForce?.source.migration, model.isHalfDeployed && current?.fate == .works ? current : nil]
+        default: break
+        }
+        // Only a migration that fails gets further attempts.
+        let isRepeated = migrations.count > 1 && migrations.contains { $0.fate == .works }
+        guard isRepeated || !migrations.allSatisfy(named.contains) else { return nil }
+        return "\(migrations) has run, but the step names \(named.compactMap(\.self))"
+    }
+
+    // MARK: Protections
+
+    /// The most that may reach the stack's host after the step.
+    private var widestAudience: Audience {
+        let present = before.audience ?? model.inForce?.source.audience ?? .everybody
+        switch step {
+        case .protectByHand(let audience): return audience ?? .everybody
+        case .deploy(let source) where isDone: return source.audience ?? .everybody
+        case .deploy(let source) where isLeftHalfway: return max(present, source.audience ?? .everybody)
+        case .rollBack(let number): return min(present, model.worked[number]?.source.audience ?? .everybody)
+        default: return present
+        }
+    }
+
+    private func checkAudience() -> String? {
+        guard let audience = after.audience, audience > widestAudience else { return nil }
+        return "the host is open to \(audience), but the definition in force allows only \(widestAudience)"
+    }
+
+    /// A release that widens or removes a protection asks for a yes, and no other does.
+    private func checkHazards() -> String? {
+        guard step.isRelease, let old = before.audience, let new = after.audience else { return nil }
+        let isTold = plan.hazards.contains { $0.contains("\(model.name).test") }
+        let isWeaker = new > old || before.isProtected && !after.isProtected && old != .everybody
+        if isWeaker, !isTold { return "the host was open to \(old), and is open to \(new) without a yes" }
+        let isSameOrStricter = new <= old && (after.isProtected || !before.isProtected)
+        return isDone && isTold && isSameOrStricter && before.routed.count == 1
+            ? "it warns of \(plan.hazards) in vain" : nil
+    }
+
+    /// Whether the step is a deployment that has to keep a protection which its files lack.
+    var keepsProtection: Bool {
+        guard case .deploy(let source) = step, isDone, !model.isHalfDeployed, let former = model.inForce?.source else {
+            return false
+        }
+        return source.audience == former.audience && before.audience ?? .everybody < source.audience ?? .everybody
+    }
+
+    /// A protection goes only if somebody takes it out of the files that had it. Then it does go.
+    private func checkKeptProtection() -> String? {
+        guard case .deploy(let source) = step, isDone, !model.isHalfDeployed else { return nil }
+        let isAsDefined = before.audience == model.inForce?.source.audience ?? .everybody
+        let expected = keepsProtection ? before.audience : isAsDefined ? source.audience ?? .everybody : after.audience
+        return after.audience == expected
+            ? nil : "the host is open to \(after.audience ?? .office), not to \(expected ?? .office)"
+    }
+}
