@@ -25,6 +25,8 @@ struct StackUsers {
     struct Plan {
         var hazards: [String] = []
         var setBack: [String] = []
+        /// The notes on protections that stay stricter than the definition has them.
+        var keptProtections: [String] = []
         /// The paths of the settings that change, by service. A created or removed service has none.
         var changes: [String: [String]] = [:]
         /// Whether the deployment says that the stack is up to date.
@@ -102,9 +104,10 @@ struct StackUsers {
         try spec(service).taskTemplate.containerSpec?.env?.sorted() ?? []
     }
 
-    /// The ranges of clients that each route of a stack admits; nil for a route that admits all.
-    func allowedRanges(of stack: String) -> [[String]?] {
-        snapshot.services(of: stack).flatMap { RouteSet(of: $0, ProxySettings()).routes }.map(\.options.allowedRanges)
+    /// The route of a stack that has one host. If two services have it, the proxy takes that of the younger one.
+    func route(of stack: String) -> WebRoute? {
+        let services = snapshot.services(of: stack).sorted { $0.createdAt > $1.createdAt }
+        return services.flatMap { RouteSet(of: $0, ProxySettings()).routes }.first
     }
 
     /// Deploys a source, as `stack deploy --prune`, a push or `app upgrade` does.
@@ -267,6 +270,10 @@ struct StackUsers {
             return (name, digest)
         }
         release.note(changes, built: built, digests: Dictionary(uniqueKeysWithValues: digests), isRefreshed: isOutdated)
+        // The manager that is asked looks up the digests of tags.
+        for (name, image) in release.images where image.needsLookup && node != nil {
+            release.images[name]?.name = Program(image: image.name).pinned(as: image.name)
+        }
         let plan = Plan(
             hazards: continuation.hazards, setBack: continuation.setBack, changes: Self.paths(changes),
             isUpToDate: changes.isEmpty && changes.leftOver.isEmpty)
@@ -290,7 +297,7 @@ struct StackUsers {
         for (name, spec) in new {
             guard let former = old[name], former != spec else { continue }
             let paths = try SpecDifference.list(former, spec).map(\.path)
-            if !paths.isEmpty || former.taskTemplate.forceUpdate != spec.taskTemplate.forceUpdate {
+            if !paths.isEmpty || former.taskTemplate.forceUpdate ?? 0 != spec.taskTemplate.forceUpdate ?? 0 {
                 result[name] = paths
             }
         }

@@ -11,7 +11,8 @@ struct HistoryMix: CustomStringConvertible {
 
     /// The share of the releases that have failed, in percent. A deployment whose build fails counts as one.
     var failedPercent: Int { 100 * counts["failure", default: 0] / max(1, counts["release", default: 0]) }
-    var missing: [String] { Self.required.filter { counts[$0] == nil } }
+    /// Whether about a third of the releases have failed, and everything that is required has happened.
+    var isAsIntended: Bool { (30...40).contains(failedPercent) && Self.required.allSatisfy(counts.keys.contains) }
     var description: String { counts.sorted { $0.key < $1.key }.map { "\($1) \($0)" }.joined(separator: ", ") }
 
     mutating func noteRefusal() { counts["refusal", default: 0] += 1 }

@@ -94,7 +94,7 @@ enum HistoryStep {
             return .init()
         case .repair(let service, let program):
             return try await users.update("\(stack)_\(service)", as: person) {
-                $0.taskTemplate.containerSpec?.image = "app:\(program)"
+                $0.taskTemplate.containerSpec?.image = program.pinned(as: "app:\(program)")
             }
         case .setUserByHand(let value):
             return try await users.update(stack + "_web", as: person) {

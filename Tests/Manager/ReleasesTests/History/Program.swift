@@ -16,11 +16,14 @@ struct Program: Equatable, CustomStringConvertible {
     /// The tag of its image, such as `2` or `2-crashes`.
     var description: String { fate == .works ? "\(version)" : "\(version)-\(fate)" }
 
-    /// The digest of its image if that is built.
+    /// The digest of its image, whether that is built or pulled.
     var digest: String {
         let number = "\(version)\(fate.rawValue)"
         return "sha256:" + String(repeating: "0", count: 64 - number.count) + number
     }
+
+    /// An image name with its digest.
+    func pinned(as name: String) -> String { PinnedImage(name: PinnedImage(name).name, digest: digest).description }
 }
 
 extension Program {

@@ -27,6 +27,8 @@ struct StackModel {
     private(set) var lastSource = HistorySource()
     /// Whether a deployment has failed and stays as far as it has come.
     private(set) var isHalfDeployed = false
+    /// Who reaches its host, if somebody has set that by hand and no release has changed it since.
+    private(set) var audienceByHand: Audience?
     /// The values that people have set by hand. No other step uses them.
     private var valuesByHand: Set<String> = []
     /// The override, while no definition is in force.
@@ -62,6 +64,8 @@ struct StackModel {
     mutating func note(_ step: HistoryStep, _ ending: HistoryStep.Ending, _ after: StackView) {
         if case .restore = step { worked = [:] }
         if case .deploy(let source) = step { lastSource = source }
+        if case .protectByHand = step { audienceByHand = after.audience }
+        if audienceByHand != after.audience { audienceByHand = nil }
         guard ending == .done else { return noteFailure(of: step, ending) }
         var definition = inForce ?? restored
         switch step {

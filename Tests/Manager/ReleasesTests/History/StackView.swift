@@ -1,5 +1,6 @@
 import ControlAPI
 import Model
+import RouteLabels
 import Store
 
 /// What can be seen of a stack in the cluster at one moment.
@@ -23,9 +24,9 @@ struct StackView {
     var routed: [String] { services.filter { values["\($0).route"] != nil } }
 
     init(of stack: String, _ users: StackUsers) {
-        let (snapshot, ranges) = (users.snapshot, users.allowedRanges(of: stack))
-        audience = ranges.map(Audience.init).max()
-        isProtected = !ranges.isEmpty && !ranges.contains(nil)
+        let (snapshot, route) = (users.snapshot, users.route(of: stack))
+        audience = route.map { Audience(admittedBy: $0.options.allowedRanges) }
+        isProtected = route?.options.allowedRanges != nil
         record = snapshot.get(StackSettings.self, stack)
         releases = snapshot.releases(of: stack)
         for service in snapshot.services(of: stack) {

@@ -3,6 +3,7 @@ import Platform
 import Store
 import TestSupport
 
+@testable import Dispatcher
 @testable import ManagerTestSupport
 @testable import Planning
 
@@ -16,8 +17,8 @@ actor StandInNode: TimeSource {
         let program: Program
     }
 
-    /// The least time that passes in a pause.
-    private static let tick: Duration = .seconds(2)
+    /// The time that passes in a pause. It doubles while nothing happens.
+    private static let ticks: ClosedRange<Duration> = .seconds(2)...(.seconds(60))
     /// The most rounds of the planners and the agent at one time.
     private static let rounds = 20
 
@@ -25,6 +26,8 @@ actor StandInNode: TimeSource {
     private let cluster: TestCluster
     private let identifiers = SeededIdentifiers(seed: 1)
     private var reconciler = Reconciler()
+    private var tick = ticks.lowerBound
+    private var volumes: [NodeVolume] = []
     /// The state that the planners have seen last, and the time for which they have asked to run again.
     private var planned: (revision: UInt64, deadline: Timestamp?)?
 
@@ -42,13 +45,17 @@ actor StandInNode: TimeSource {
 
     func pause(for duration: Duration) async throws {
         try Task.checkCancellation()
-        cluster.time.advance(by: max(duration, Self.tick))
+        if planned?.revision != cluster.store.revision { tick = Self.ticks.lowerBound }
+        let untilDeadline = planned?.deadline.map { max($0 - wall, Self.ticks.lowerBound) } ?? tick
+        cluster.time.advance(by: max(duration, min(tick, untilDeadline)))
+        tick = min(tick * 2, Self.ticks.upperBound)
         let begin = wall
         for _ in 1...Self.rounds {
             let revision = cluster.store.revision
             try await plan()
             try await stepTasks(since: begin)
             if cluster.store.revision == revision { return }
+            tick = Self.ticks.lowerBound
         }
     }
 
@@ -79,6 +86,7 @@ actor StandInNode: TimeSource {
             if isMigration, task.status.state < .starting, state == .running {
                 ledger.append(Migration(stack: String(name.prefix { $0 != "_" }), program: program))
             }
+            if state == .ready { try createVolumes(of: task, in: &transaction) }
             var status = TaskStatus(timestamp: transaction.now, state: state)
             if state >= .starting {
                 let exitCode = [TaskState.complete: 0, .failed: 1][state]
@@ -89,6 +97,18 @@ actor StandInNode: TimeSource {
             try transaction.put(task)
         }
         try await cluster.store.commit(transaction, through: cluster.proposer)
+    }
+
+    private func createVolumes(of task: ClusterTask, in transaction: inout Transaction) throws {
+        for mount in task.spec.containerSpec?.mounts ?? [] {
+            guard let name = mount.source, let nodeID = task.nodeID, !volumes.contains(where: { $0.name == name })
+            else { continue }
+            var volume = NodeVolume(name: name)
+            volume.labels = mount.volumeOptions?.labels
+            volumes.append(volume)
+            let report = VolumeReport(engineID: nodeID, volumes: volumes)
+            _ = try VolumeInventory(report: report, nodeID: nodeID, isFirst: false).write(to: &transaction)
+        }
     }
 
     /// - Parameter fate: nil for a task whose state has just changed.

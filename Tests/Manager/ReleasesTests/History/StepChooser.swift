@@ -23,20 +23,25 @@ struct StepChooser {
         values += 1
         let servers = view.services.filter { $0 != "migrate" }
         let broken = servers.filter { Program(tag: view.values["\($0).image"] ?? "").fate != .works }
-        if let service = broken.first, chance(35) { return .repair(service: service, Program(version: values)) }
-        if needsFailure, chance(40) {
-            guard chance(25) else { return .deploy(breaking(changed(inForce.source), by: stack.way)) }
+        if let service = broken.first, chance(25) { return .repair(service: service, Program(version: values)) }
+        if needsFailure, chance(stack.isHalfDeployed ? 20 : 50) {
+            guard chance(stack.isHalfDeployed ? 70 : 20) else {
+                return .deploy(breaking(changed(inForce.source), by: stack.way))
+            }
             return .editImage(Program(version: values, fate: pick([.crashes, .hangs])))
+        }
+        if stack.isHalfDeployed, chance(40) { return edit(of: servers) }
+        // A protection by hand has to outlast files that say nothing new about it.
+        if view.audience ?? .everybody < inForce.source.audience ?? .everybody, chance(30) {
+            return .deploy(changed(inForce.source))
         }
         let targets = view.releases.map(\.number).filter { stack.worked[$0] != nil }.suffix(4)
         switch random.below(20) {
         case 0...3: return .deploy(changed(inForce.source))
         case 4: return .deploy(inForce.source)
         case 5: return .deploy(stack.lastSource)
-        case 6: return .editImage(Program(version: values))
         // A migration that has failed needs a deployment to run again.
-        case 7, 8: return .editLog(service: pick(stack.isHalfDeployed ? servers : view.services), value: values)
-        case 9: return .setVariable(values)
+        case 6...9: return edit(of: stack.isHalfDeployed ? servers : view.services)
         case 10: return .storeVariable(values)
         case 11: return chance(50) ? .setUserByHand(values) : .repair(service: pick(servers), Program(version: values))
         case 12, 13: return view.routed.isEmpty ? .restart : .protectByHand(pick([.office, .office, .partners, nil]))
@@ -44,6 +49,11 @@ struct StepChooser {
         case 15...17 where !targets.isEmpty: return .rollBack(to: pick(Array(targets)))
         default: return .restore
         }
+    }
+
+    private mutating func edit(of services: [String]) -> HistoryStep {
+        guard chance(50) else { return .editLog(service: pick(services), value: values) }
+        return pick([.editImage(Program(version: values)), .setVariable(values)])
     }
 
     /// A source that works, and has some other settings.
@@ -56,7 +66,7 @@ struct StepChooser {
         if chance(30) { source.hasUploads.toggle() }
         if source.worker == nil || chance(40) { source.routed = source.worker != nil && chance(60) ? "worker" : "web" }
         if chance(40) { source.audience = pick([.office, .office, .partners, .everybody, nil]) }
-        source.rollsBack = chance(25)
+        source.rollsBack = chance(20)
         return source
     }
 

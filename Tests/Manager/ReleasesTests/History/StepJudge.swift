@@ -25,17 +25,17 @@ struct StepJudge {
         let checks = [
             "ending": checkEnding(), "plan": checkPlan(changes), settingsPromise: checkSettings(changes),
             "tasks": checkTasks(), "migration": checkMigrations(), "stranger": checkAudience(),
-            "hazard": checkHazards(), "kept protection": checkKeptProtection(),
+            "hazard": checkHazards(), "kept protection": checkKeptProtection(), "note": checkNote(),
         ]
         return checks.sorted { $0.key < $1.key }.compactMap { promise, detail in
             detail.map { Finding(promise: promise, detail: $0) }
         }
     }
 
-    private var isDone: Bool { ending == .done }
+    var isDone: Bool { ending == .done }
 
     /// Whether the step is a deployment that has failed and stays as far as it has come.
-    var isLeftHalfway: Bool {
+    private var isLeftHalfway: Bool {
         guard case .deploy(let source) = step, case .releaseFailed = ending else { return false }
         return !model.rollsBack(source)
     }
@@ -72,8 +72,10 @@ struct StepJudge {
     private func checkPlan(_ changes: [String: [String]]) -> String? {
         var changes = changes
         if case .restore = step { changes = after.specs.mapValues { _ in [] } }
+        // A failure restores the protections that the release has widened.
+        let restored = "Labels." + Audience.label
         let isPart = changes.allSatisfy { name, paths in
-            plan.changes[name].map { Set($0).isSuperset(of: paths) } == true
+            paths == [restored] || plan.changes[name].map { Set($0 + [restored]).isSuperset(of: paths) } == true
         }
         guard isDone ? changes != plan.changes : isLeftHalfway && !isPart else { return nil }
         return "it said \(plan.changes), but the changes are \(changes)"
@@ -141,52 +143,5 @@ struct StepJudge {
         let isRepeated = migrations.count > 1 && migrations.contains { $0.fate == .works }
         guard isRepeated || !migrations.allSatisfy(named.contains) else { return nil }
         return "\(migrations) has run, but the step names \(named.compactMap(\.self))"
-    }
-
-    // MARK: Protections
-
-    /// The most that may reach the stack's host after the step.
-    private var widestAudience: Audience {
-        let present = before.audience ?? model.inForce?.source.audience ?? .everybody
-        switch step {
-        case .protectByHand(let audience): return audience ?? .everybody
-        case .deploy(let source) where isDone: return source.audience ?? .everybody
-        case .deploy(let source) where isLeftHalfway: return max(present, source.audience ?? .everybody)
-        case .rollBack(let number): return min(present, model.worked[number]?.source.audience ?? .everybody)
-        default: return present
-        }
-    }
-
-    private func checkAudience() -> String? {
-        guard let audience = after.audience, audience > widestAudience else { return nil }
-        return "the host is open to \(audience), but the definition in force allows only \(widestAudience)"
-    }
-
-    /// A release that widens or removes a protection asks for a yes, and no other does.
-    private func checkHazards() -> String? {
-        guard step.isRelease, let old = before.audience, let new = after.audience else { return nil }
-        let isTold = plan.hazards.contains { $0.contains("\(model.name).test") }
-        let isWeaker = new > old || before.isProtected && !after.isProtected && old != .everybody
-        if isWeaker, !isTold { return "the host was open to \(old), and is open to \(new) without a yes" }
-        let isSameOrStricter = new <= old && (after.isProtected || !before.isProtected)
-        return isDone && isTold && isSameOrStricter && before.routed.count == 1
-            ? "it warns of \(plan.hazards) in vain" : nil
-    }
-
-    /// Whether the step is a deployment that has to keep a protection which its files lack.
-    var keepsProtection: Bool {
-        guard case .deploy(let source) = step, isDone, !model.isHalfDeployed, let former = model.inForce?.source else {
-            return false
-        }
-        return source.audience == former.audience && before.audience ?? .everybody < source.audience ?? .everybody
-    }
-
-    /// A protection goes only if somebody takes it out of the files that had it. Then it does go.
-    private func checkKeptProtection() -> String? {
-        guard case .deploy(let source) = step, isDone, !model.isHalfDeployed else { return nil }
-        let isAsDefined = before.audience == model.inForce?.source.audience ?? .everybody
-        let expected = keepsProtection ? before.audience : isAsDefined ? source.audience ?? .everybody : after.audience
-        return after.audience == expected
-            ? nil : "the host is open to \(after.audience ?? .office), not to \(expected ?? .office)"
     }
 }
