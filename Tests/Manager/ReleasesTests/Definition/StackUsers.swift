@@ -29,6 +29,8 @@ struct StackUsers {
         var keptProtections: [String] = []
         /// The paths of the settings that change, by service. A created or removed service has none.
         var changes: [String: [String]] = [:]
+        /// Whether it begins by saying that the stack is half-deployed.
+        var isHalfDeployed = false
         /// Whether the deployment says that the stack is up to date.
         var isUpToDate = false
     }
@@ -116,25 +118,15 @@ struct StackUsers {
         async throws -> Plan
     {
         let settings = try await site.engine(as: person).settings(of: stack)
-        var definition: StackDefinition
-        if way == .files {
-            let compose = ComposeText(
-                compose: text, variables: settings.stack.variables.mapValues(\.value), settings: settings)
-            definition = try compose.definition(of: stack)
-        } else {
-            let folder = try TemporaryDirectory("project")
-            var files = ["compose.yaml": text]
-            if way == .template {
-                let template = AppTemplate(.init(id: stack), settings: "", compose: text)
-                files = try TemplateProject(
-                    template, .init(stack: stack, variables: settings.stack.variables, at: start)
-                ).files
-            }
-            definition = try ProjectBundle(texts: files).definition(
-                in: folder.path, settings, variables: settings.stack.variables)
-        }
-        var release = definition.release(prunes: true)
-        if way == .template {
+        var release: ReleaseSpec
+        switch way {
+        case .files:
+            let variables = settings.stack.variables.mapValues(\.value)
+            release = try ComposeText(compose: text, variables: variables, settings: settings).definition(of: stack)
+                .release(prunes: true)
+        case .push: release = try Self.release(of: ["compose.yaml": text], settings)
+        case .template:
+            release = try Self.release(of: AppTemplate(.init(id: stack), settings: "", compose: text), settings)
             release.keepsChanges = true
             release.stack.rollsBack = !snapshot.releases(of: stack).isEmpty
         }
@@ -148,15 +140,19 @@ struct StackUsers {
     {
         let engine = site.engine(as: person)
         var settings = try await engine.settings(of: stack)
-        guard let newest = try await engine.releases(of: stack).last else { throw Failure("no release is shown") }
-        let source = try #require(try await engine.source(of: newest))
-        var override = try #require(settings.override)
+        let releases = try await engine.releases(of: stack)
+        guard let newest = releases.last, var override = settings.override else { throw Failure("no release is shown") }
         try change(&override)
-        let basis = ReleaseSpec.Basis(settings.stack, newest: newest)
         settings.override = override
-        var release = try StackDefinition(again: source, of: try await engine.spec(of: newest), settings: settings)
-            .release(prunes: true)
-        release.basis = basis
+        var release: ReleaseSpec
+        if let current = releases.current, let template = try await engine.source(of: current)?.template {
+            release = try Self.release(of: template, settings)
+        } else {
+            let source = try #require(try await engine.source(of: newest))
+            release = try StackDefinition(again: source, of: try await engine.spec(of: newest), settings: settings)
+                .release(prunes: true)
+            release.basis = ReleaseSpec.Basis(settings.stack, newest: newest)
+        }
         release.keepsChanges = true
         release.stack.rollsBack = true
         return try await send(release, as: person)
@@ -247,6 +243,22 @@ struct StackUsers {
         let services = try await engine.fetch(StackRestore.self, path + ["plan"], method: .post).services
         let plan = Plan(changes: Dictionary(uniqueKeysWithValues: services.map { ($0, []) }))
         return try await follow(try await engine.fetch(ReleaseProgress.self, path, method: .post), of: plan)
+    }
+
+    private static func release(of files: [String: String], _ settings: PushSettings) throws -> ReleaseSpec {
+        let folder = try TemporaryDirectory("project")
+        return try ProjectBundle(texts: files).definition(
+            in: folder.path, settings, variables: settings.stack.variables
+        )
+        .release(prunes: true)
+    }
+
+    private static func release(of template: AppTemplate, _ settings: PushSettings) throws -> ReleaseSpec {
+        let choices = TemplateProject.Choices(stack: settings.stack.id, variables: settings.stack.variables, at: start)
+        var release = try release(of: TemplateProject(template, choices).files, settings)
+        release.template = template
+        release.sourceContent?.template = template
+        return release
     }
 
     private func send(_ draft: ReleaseSpec, as person: String?, build: Build? = nil) async throws -> Plan {

@@ -46,7 +46,7 @@ struct History {
         if chooser.chance(stacks[current].isHalfDeployed ? 10 : 25) { current = chooser.pick([0, 0, 1, 2]) }
         let stack = stacks[current]
         let step = chooser.step(for: stack, StackView(of: stack.name, users), needsFailure: mix.failedPercent < 35)
-        if case .restore = step { try await users.backUp() }
+        if step == .restore { try await users.backUp() }
         if chooser.chance(30) {
             try await attempt(step, as: chooser.pick(Self.people.filter { !$0.stacks.contains(stack.name) }).name)
         }
@@ -99,10 +99,10 @@ struct History {
         return findings
     }
 
-    /// The same release once more plans nothing, changes nothing and runs no migration.
+    /// The same release once more plans nothing, changes nothing and runs no migration. It calls the stack up to date
+    /// only if no stored variable is left out.
     private func checkRepetition(of step: HistoryStep, as person: String?) async throws -> [StepJudge.Finding] {
-        if case .restore = step { return [] }
-        guard step.isRelease else { return [] }
+        guard step.isRelease, step != .restore else { return [] }
         let (stack, ledger) = (stacks[current], await node.ledger)
         let before = StackView(of: stack.name, users)
         // The target of a rollback may be the release that it has just displaced.
@@ -110,6 +110,9 @@ struct History {
         let (plan, ending) = try await step.take(on: stack, as: person, users)
         let changes = try StackUsers.differences(before.specs, StackView(of: stack.name, users).specs)
         let runs = await node.ledger.dropFirst(ledger.count)
+        if plan.isUpToDate, !stack.isHalfDeployed, before.values["web.BANNER"] != before.variables["BANNER"] ?? "none" {
+            return [.init(promise: "up to date", detail: "a repetition says so, but web lacks the stored BANNER")]
+        }
         let isQuiet = plan.changes.isEmpty && plan.hazards.isEmpty && plan.setBack.isEmpty
         guard ending != .done || !isQuiet || !changes.isEmpty || !runs.isEmpty else { return [] }
         return [.init(promise: "repetition", detail: "\(ending), with \(plan), the changes \(changes) and \(runs)")]

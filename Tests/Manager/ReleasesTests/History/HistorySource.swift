@@ -6,6 +6,11 @@ extension StackValues {
     var isBroken: Bool { contains { $0.key.hasSuffix(".image") && Program(tag: $0.value).fate != .works } }
 }
 
+extension String {
+    /// The service in a key of `StackValues`.
+    var service: Substring { prefix { $0 != "." } }
+}
+
 /// Who reaches a route. Each case includes those before it.
 enum Audience: Comparable, CaseIterable {
     case office, partners, everybody

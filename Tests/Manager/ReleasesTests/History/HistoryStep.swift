@@ -2,7 +2,7 @@ import Compose
 import Model
 
 /// Something that a person does with a stack.
-enum HistoryStep {
+enum HistoryStep: Equatable {
     case deploy(HistorySource)
     /// Sets the image of `web` in the override.
     case editImage(Program)

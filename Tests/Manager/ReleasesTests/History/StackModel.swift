@@ -27,6 +27,10 @@ struct StackModel {
     private(set) var lastSource = HistorySource()
     /// Whether a deployment has failed and stays as far as it has come.
     private(set) var isHalfDeployed = false
+    /// Whether that deployment is its last release.
+    private(set) var hasJustFailed = false
+    /// Whether the managers have the sources of failed deployments. A restore brings back only the one in force.
+    private var hasFailedSources = false
     /// Who reaches its host, if somebody has set that by hand and no release has changed it since.
     private(set) var audienceByHand: Audience?
     /// The values that people have set by hand. No other step uses them.
@@ -41,6 +45,20 @@ struct StackModel {
 
     /// Whether the deployment of a source is rolled back if it fails.
     func rollsBack(_ source: HistorySource) -> Bool { inForce != nil && (way != .files || source.rollsBack) }
+
+    /// The services that an edit can name. A migration that has failed needs a deployment to run again.
+    func editableServices(in view: StackView) -> [String] {
+        view.services.filter { service in
+            service == "migrate"
+                ? !isHalfDeployed : service == "web" || inForce?.source.worker != nil || hasFailedSources
+        }
+    }
+
+    /// The settings in force. An edit of a half-deployed stack keeps what runs, but does not bring that into force.
+    func valuesInForce(_ view: StackView) -> [StackValues] {
+        guard let inForce else { return [] }
+        return [inForce.values] + (isHalfDeployed ? [inForce.source.values(variables: view.variables)] : [])
+    }
 
     /// The settings of a new stack from a source, the override and the variables. Each setting has its value from one of the results.
     func newStack(from source: HistorySource, after before: StackView) -> [StackValues] {
@@ -62,7 +80,11 @@ struct StackModel {
     }
 
     mutating func note(_ step: HistoryStep, _ ending: HistoryStep.Ending, _ after: StackView) {
-        if case .restore = step { worked = [:] }
+        if step == .restore {
+            worked = [:]
+            hasFailedSources = false
+        }
+        if step.isRelease, ending != .buildFailed { hasJustFailed = false }
         if case .deploy(let source) = step { lastSource = source }
         if case .protectByHand = step { audienceByHand = after.audience }
         if audienceByHand != after.audience { audienceByHand = nil }
@@ -94,7 +116,10 @@ struct StackModel {
     private mutating func noteFailure(of step: HistoryStep, _ ending: HistoryStep.Ending) {
         guard case .releaseFailed = ending else { return }
         switch step {
-        case .deploy(let source) where !rollsBack(source): isHalfDeployed = true
+        case .deploy(let source) where !rollsBack(source):
+            isHalfDeployed = true
+            hasJustFailed = true
+            hasFailedSources = true
         case .restore:
             restored = inForce ?? restored
             inForce = nil

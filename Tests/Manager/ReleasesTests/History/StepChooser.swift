@@ -30,7 +30,7 @@ struct StepChooser {
             }
             return .editImage(Program(version: values, fate: pick([.crashes, .hangs])))
         }
-        if stack.isHalfDeployed, chance(40) { return edit(of: servers) }
+        if stack.isHalfDeployed, chance(40) { return edit(of: stack.editableServices(in: view)) }
         // A protection by hand has to outlast files that say nothing new about it.
         if view.audience ?? .everybody < inForce.source.audience ?? .everybody, chance(30) {
             return .deploy(changed(inForce.source))
@@ -40,8 +40,7 @@ struct StepChooser {
         case 0...3: return .deploy(changed(inForce.source))
         case 4: return .deploy(inForce.source)
         case 5: return .deploy(stack.lastSource)
-        // A migration that has failed needs a deployment to run again.
-        case 6...9: return edit(of: stack.isHalfDeployed ? servers : view.services)
+        case 6...9: return edit(of: stack.editableServices(in: view))
         case 10: return .storeVariable(values)
         case 11: return chance(50) ? .setUserByHand(values) : .repair(service: pick(servers), Program(version: values))
         case 12, 13: return view.routed.isEmpty ? .restart : .protectByHand(pick([.office, .office, .partners, nil]))
@@ -81,7 +80,10 @@ struct StepChooser {
         case .migration: source.migration.fate = .crashes
         case .oneService where chance(60): source.worker = Program(version: version().version, fate: .crashes)
         case .oneService: source.web.fate = .crashes
-        case .timeLimit where chance(40): source.migration.fate = .hangs
+        case .timeLimit where chance(40):
+            source.migration.fate = .hangs
+            // A release waits for the end of a migration only if it updates a service that depends on it.
+            source.web = Program(version: values)
         case .timeLimit: source.web.fate = .hangs
         }
         faults += 1

@@ -19,6 +19,7 @@ extension StepJudge {
             case .deploy where isDone && model.way == .template: max(defined, model.audienceByHand ?? defined)
             case .deploy where isDone: defined
             case .deploy: max(present, inForce)
+            case .restore where model.isHalfDeployed: max(present, inForce)
             case .rollBack: min(present, defined)
             default: present
             }
@@ -28,7 +29,7 @@ extension StepJudge {
 
     /// A release that widens or removes a protection asks for a yes, and no other does.
     func checkHazards() -> String? {
-        guard step.isRelease, let old = before.audience, let new = after.audience else { return nil }
+        guard step.isRelease, step != .restore, let old = before.audience, let new = after.audience else { return nil }
         let isTold = plan.hazards.contains { $0.contains("\(model.name).test") }
         if new > old { return isTold ? nil : "the host was open to \(old), and is open to \(new) without a yes" }
         let isRemoved = before.isProtected && !after.isProtected

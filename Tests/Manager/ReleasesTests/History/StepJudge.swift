@@ -25,7 +25,8 @@ struct StepJudge {
         let checks = [
             "ending": checkEnding(), "plan": checkPlan(changes), settingsPromise: checkSettings(changes),
             "tasks": checkTasks(), "migration": checkMigrations(), "stranger": checkAudience(),
-            "hazard": checkHazards(), "kept protection": checkKeptProtection(), "note": checkNote(),
+            "hazard": checkHazards(), "kept protection": checkKeptProtection(), "protection note": checkNote(),
+            "half-deployed note": checkHalfDeployedNote(),
         ]
         return checks.sorted { $0.key < $1.key }.compactMap { promise, detail in
             detail.map { Finding(promise: promise, detail: $0) }
@@ -45,7 +46,7 @@ struct StepJudge {
         switch step {
         case .deploy(let source): return model.newStack(from: source, after: before)
         case .rollBack(let number): return [model.worked[number]?.values ?? [:]]
-        case .restore: return [before.values] + (model.isHalfDeployed ? [model.inForce?.values ?? [:]] : [])
+        case .restore: return [before.values] + (model.isHalfDeployed ? model.valuesInForce(before) : [])
         default:
             var values = before.values
             if let named = step.named { values[named.key] = named.value }
@@ -62,8 +63,10 @@ struct StepJudge {
         if case .refused(let reason) = ending { return "it was refused: \(reason)" }
         if case .deploy(let source) = step, source.breaksBuild { return ending == .buildFailed ? nil : "it has built" }
         guard step.isRelease else { return nil }
-        guard isDone else { return wanted.contains(where: \.isBroken) ? nil : "it has failed without a cause" }
-        // An edit need not repair what was broken before.
+        // An edit neither repairs nor waits for a service that it leaves alone. The override may give `web` a stored variable.
+        let edited = [step.named?.key, model.inForce?.hasMode == true ? "web.MODE" : nil].compactMap { $0?.service }
+        let needed = wanted.map { $0.filter { !step.isEdit || edited.contains($0.key.service) } }
+        guard isDone else { return needed.contains(where: \.isBroken) ? nil : "it has failed without a cause" }
         let brought = step.isEdit ? after.values.filter { before.values[$0.key] != $0.value } : after.values
         return brought.isBroken ? "it has succeeded with an image that does not work" : nil
     }
@@ -71,7 +74,7 @@ struct StepJudge {
     /// What has changed is what the plan said. A release that fails changes a part of that at most.
     private func checkPlan(_ changes: [String: [String]]) -> String? {
         var changes = changes
-        if case .restore = step { changes = after.specs.mapValues { _ in [] } }
+        if step == .restore { changes = after.specs.mapValues { _ in [] } }
         // A failure restores the protections that the release has widened.
         let restored = "Labels." + Audience.label
         let isPart = changes.allSatisfy { name, paths in
@@ -79,6 +82,13 @@ struct StepJudge {
         }
         guard isDone ? changes != plan.changes : isLeftHalfway && !isPart else { return nil }
         return "it said \(plan.changes), but the changes are \(changes)"
+    }
+
+    /// The next edit or restore after a deployment that stays halfway says so. In a whole stack, no step does.
+    private func checkHalfDeployedNote() -> String? {
+        if plan.isHalfDeployed { return model.isHalfDeployed ? nil : "it calls a whole stack half-deployed" }
+        return model.hasJustFailed && (step.isEdit || step == .restore)
+            ? "it does not say that the stack is half-deployed" : nil
     }
 
     // MARK: Settings and tasks
@@ -94,8 +104,8 @@ struct StepJudge {
         var allowed = isDone ? wanted : [before.values]
         if case .releaseFailed = ending, !step.isEdit {
             // The rollback of a deployment may set back changes by hand, as the deployment itself would have.
-            allowed += isLeftHalfway ? wanted : [model.inForce?.values ?? [:]]
-            if case .restore = step { allowed.append([:]) }
+            allowed += isLeftHalfway ? wanted : model.valuesInForce(before)
+            if step == .restore { allowed.append([:]) }
         }
         let keys = Set(allowed.flatMap(\.keys)).union(after.values.keys).sorted()
         let wrong = keys.filter { key in !allowed.contains { $0[key] == after.values[key] } }
@@ -106,7 +116,7 @@ struct StepJudge {
         guard step.isEdit || ending == .buildFailed else { return nil }
         // That includes restarts, and the settings that `values` lacks.
         let edited = keys.filter { before.values[$0] != after.values[$0] }.map {
-            "\(model.name)_\($0.prefix { $0 != "." })"
+            "\(model.name)_\($0.service)"
         }
         let others = changes.filter { !edited.contains($0.key) }
         return others.isEmpty ? nil : "it has also changed \(others)"
