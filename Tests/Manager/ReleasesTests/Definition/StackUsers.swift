@@ -49,7 +49,7 @@ struct StackUsers {
         let cause: String
     }
 
-    /// The `--timeout` of all releases.
+    /// The `--timeout` of releases whose tasks run.
     static let timeout: Duration = .seconds(30)
 
     let site: ReleaseCluster
@@ -127,8 +127,7 @@ struct StackUsers {
         case .push: release = try Self.release(of: ["compose.yaml": text], settings)
         case .template:
             release = try Self.release(of: AppTemplate(.init(id: stack), settings: "", compose: text), settings)
-            release.keepsChanges = true
-            release.stack.rollsBack = !snapshot.releases(of: stack).isEmpty
+            release.continue(as: .upgrade, after: snapshot.releases(of: stack))
         }
         return try await send(release, as: person, build: build)
     }
@@ -139,22 +138,20 @@ struct StackUsers {
         -> Plan
     {
         let engine = site.engine(as: person)
-        var settings = try await engine.settings(of: stack)
-        let releases = try await engine.releases(of: stack)
-        guard let newest = releases.last, var override = settings.override else { throw Failure("no release is shown") }
-        try change(&override)
-        settings.override = override
-        var release: ReleaseSpec
-        if let current = releases.current, let template = try await engine.source(of: current)?.template {
-            release = try Self.release(of: template, settings)
-        } else {
-            let source = try #require(try await engine.source(of: newest))
-            release = try StackDefinition(again: source, of: try await engine.spec(of: newest), settings: settings)
-                .release(prunes: true)
-            release.basis = ReleaseSpec.Basis(settings.stack, newest: newest)
+        func edit(_ settings: inout PushSettings) throws {
+            guard var override = settings.override else { throw Failure("no override is shown") }
+            try change(&override)
+            settings.override = override
         }
-        release.keepsChanges = true
-        release.stack.rollsBack = true
+        let releases = try await engine.releases(of: stack)
+        guard releases.followTemplate, let basis = releases.basis else {
+            return try await send(try await engine.edit(of: stack, reason: "edit", edit), as: person)
+        }
+        var settings = try await engine.settings(of: stack)
+        try edit(&settings)
+        guard let template = try await engine.source(of: basis)?.template else { throw Failure("no template is kept") }
+        var release = try Self.release(of: template, settings)
+        release.continue(as: .edit, after: releases)
         return try await send(release, as: person)
     }
 
@@ -181,21 +178,14 @@ struct StackUsers {
         return Plan(changes: try Self.differences([name: service.spec], [name: spec]))
     }
 
-    /// Replaces the tasks of the services that have not finished their work, as `stack restart` does.
+    /// Replaces the tasks of a stack, as `stack restart` does.
     func restart(_ stack: String, as person: String? = nil) async throws -> Plan {
-        var plan = Plan()
-        for service in snapshot.services(of: stack) {
-            let tasks = snapshot.tasks(ofService: service.id)
-            let isFinished =
-                tasks.max { $0.createdAt < $1.createdAt }?.isFinished == true
-                && !tasks.contains { $0.status.state == .running }
-            guard !isFinished, service.spec.taskTemplate.restartPolicy?.condition != RestartPolicy.Condition.none,
-                let name = service.name
-            else { continue }
+        let names = try await site.engine(as: person).servicesToRestart(in: stack, named: []).compactMap(\.name)
+        guard !names.isEmpty else { throw Failure("no service is shown") }
+        for name in names {
             try await update(name, as: person) { $0.taskTemplate.forceUpdate = ($0.taskTemplate.forceUpdate ?? 0) + 1 }
-            plan.changes[name] = []
         }
-        return plan
+        return Plan(changes: Dictionary(uniqueKeysWithValues: names.map { ($0, []) }))
     }
 
     @discardableResult
@@ -240,8 +230,10 @@ struct StackUsers {
             let term = LeaderTerm(api: api, dispatcher: dispatcher, members: cluster.members)
             api.use(BackupFeature(term, storage: backups, drillNodes: nil, registries: nil))
         }
-        let services = try await engine.fetch(StackRestore.self, path + ["plan"], method: .post).services
-        let plan = Plan(changes: Dictionary(uniqueKeysWithValues: services.map { ($0, []) }))
+        let restore = try await engine.fetch(StackRestore.self, path + ["plan"], method: .post)
+        let plan = Plan(
+            changes: Dictionary(uniqueKeysWithValues: restore.services.map { ($0, []) }),
+            isHalfDeployed: restore.failedRelease != nil)
         return try await follow(try await engine.fetch(ReleaseProgress.self, path, method: .post), of: plan)
     }
 
@@ -265,7 +257,7 @@ struct StackUsers {
         let engine = site.engine(as: person)
         let continuation = try await engine.continuation(of: draft)
         var release = continuation.release
-        release.timeoutNanoseconds = Self.timeout.nanoseconds
+        if node != nil { release.timeoutNanoseconds = Self.timeout.nanoseconds }
         let built = Set(draft.stack.services.compactMap(\.build).flatMap(\.names))
         let isOutdated = { (service: StackService) in
             service.spec.namesImage(among: built)
@@ -288,7 +280,9 @@ struct StackUsers {
         }
         let plan = Plan(
             hazards: continuation.hazards, setBack: continuation.setBack, changes: Self.paths(changes),
-            isUpToDate: changes.isEmpty && changes.leftOver.isEmpty)
+            isHalfDeployed: continuation.notes.first?.contains("half deployed") == true,
+            isUpToDate: changes.isEmpty && changes.leftOver.isEmpty
+                && release.stack.unchangedSummary.hasSuffix("up to date"))
         let path = EngineClient.releases(of: release.stack.name)
         return try await follow(
             try await engine.fetch(ReleaseProgress.self, path, method: .post, json: release), of: plan)
