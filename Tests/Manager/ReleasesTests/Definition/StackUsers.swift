@@ -1,14 +1,18 @@
 import Compose
-import ControlAPI
 import HTTP
 import Model
+import Planning
 import Platform
+import RouteLabels
 import Store
 import Synchronization
 import TestSupport
 import Testing
 
 @testable import APIClient
+@testable import Backups
+@testable import ControlAPI
+@testable import Dispatcher
 @testable import ManagerTestSupport
 @testable import Stacks
 
@@ -21,16 +25,44 @@ struct StackUsers {
     struct Plan {
         var hazards: [String] = []
         var setBack: [String] = []
+        /// The notes on protections that stay stricter than the definition has them.
+        var keptProtections: [String] = []
         /// The paths of the settings that change, by service. A created or removed service has none.
         var changes: [String: [String]] = [:]
+        /// Whether it begins by saying that the stack is half-deployed.
+        var isHalfDeployed = false
+        /// Whether the deployment says that the stack is up to date.
+        var isUpToDate = false
     }
 
+    /// Stands in for the builder.
+    struct Build {
+        /// The digest of the images that it builds; nil if the build fails.
+        let digest: String?
+    }
+
+    struct BuildFailure: Error {}
+
+    /// A release has failed. Its rollback, if it has one, has ended too.
+    struct ReleaseFailure: Error {
+        let plan: Plan
+        let cause: String
+    }
+
+    /// The `--timeout` of releases whose tasks run.
+    static let timeout: Duration = .seconds(30)
+
     let site: ReleaseCluster
+    /// Nil if no tasks run.
+    let node: StandInNode?
+    private let backups: MemoryStorage
 
     var snapshot: Snapshot { site.cluster.snapshot }
 
     /// Runs a test with a manager that keeps sources in memory.
-    static func run(_ body: (StackUsers) async throws -> Void) async throws {
+    ///
+    /// - Parameter runsTasks: whether the planners run, and the manager runs tasks.
+    static func run(runsTasks: Bool = false, _ body: (StackUsers) async throws -> Void) async throws {
         let folder = try TemporaryDirectory("sources")
         let loop = try EventLoop(name: "sources")
         defer { loop.stop() }
@@ -45,12 +77,15 @@ struct StackUsers {
         }
         let client = HTTPClient(try server.listen(on: .unix(folder.file("s"))), loop: loop)
         defer { client.close() }
-        let site = try await ReleaseCluster { _, _ in client }
+        let cluster = try await TestCluster()
+        let node = runsTasks ? StandInNode(in: cluster) : nil
+        let site = ReleaseCluster(cluster, clock: node) { _, _ in client }
         var manager = TestCluster.node("m1")
         manager.spec.role = .manager
         manager.dispatchLevel = DispatchLevel.current
-        try await site.cluster.write { [manager] in try $0.put(manager) }
-        try await body(StackUsers(site: site))
+        if runsTasks { manager.features = .current }
+        try await cluster.write { [manager] in try $0.put(manager) }
+        try await body(StackUsers(site: site, node: node, backups: MemoryStorage(of: cluster.store)))
         await server.shutdown(within: .zero)
         _ = consume folder
     }
@@ -71,30 +106,30 @@ struct StackUsers {
         try spec(service).taskTemplate.containerSpec?.env?.sorted() ?? []
     }
 
+    /// The route of a stack that has one host. If two services have it, the proxy takes that of the younger one.
+    func route(of stack: String) -> WebRoute? {
+        let services = snapshot.services(of: stack).sorted { $0.createdAt > $1.createdAt }
+        return services.flatMap { RouteSet(of: $0, ProxySettings()).routes }.first
+    }
+
     /// Deploys a source, as `stack deploy --prune`, a push or `app upgrade` does.
     @discardableResult
-    func deploy(_ stack: String, _ text: String, by way: Way = .files, as person: String? = nil) async throws -> Plan {
+    func deploy(_ stack: String, _ text: String, by way: Way = .files, as person: String? = nil, build: Build? = nil)
+        async throws -> Plan
+    {
         let settings = try await site.engine(as: person).settings(of: stack)
-        var definition: StackDefinition
-        if way == .files {
-            let compose = ComposeText(
-                compose: text, variables: settings.stack.variables.mapValues(\.value), settings: settings)
-            definition = try compose.definition(of: stack)
-        } else {
-            let folder = try TemporaryDirectory("project")
-            var files = ["compose.yaml": text]
-            if way == .template {
-                let template = AppTemplate(.init(id: stack), settings: "", compose: text)
-                files = try TemplateProject(
-                    template, .init(stack: stack, variables: settings.stack.variables, at: start)
-                ).files
-            }
-            definition = try ProjectBundle(texts: files).definition(
-                in: folder.path, settings, variables: settings.stack.variables)
+        var release: ReleaseSpec
+        switch way {
+        case .files:
+            let variables = settings.stack.variables.mapValues(\.value)
+            release = try ComposeText(compose: text, variables: variables, settings: settings).definition(of: stack)
+                .release(prunes: true)
+        case .push: release = try Self.release(of: ["compose.yaml": text], settings)
+        case .template:
+            release = try Self.release(of: AppTemplate(.init(id: stack), settings: "", compose: text), settings)
+            release.continue(as: .upgrade, after: snapshot.releases(of: stack))
         }
-        var release = definition.release(prunes: true)
-        release.keepsChanges = way == .template ? true : nil
-        return try await send(release, as: person)
+        return try await send(release, as: person, build: build)
     }
 
     /// Deploys the kept source with a changed override, as `stack edit` does.
@@ -103,24 +138,32 @@ struct StackUsers {
         -> Plan
     {
         let engine = site.engine(as: person)
+        func edit(_ settings: inout PushSettings) throws {
+            guard var override = settings.override else { throw Failure("no override is shown") }
+            try change(&override)
+            settings.override = override
+        }
+        let releases = try await engine.releases(of: stack)
+        guard releases.followTemplate, let basis = releases.basis else {
+            return try await send(try await engine.edit(of: stack, reason: "edit", edit), as: person)
+        }
         var settings = try await engine.settings(of: stack)
-        guard let newest = try await engine.releases(of: stack).last else { throw Failure("no release is shown") }
-        let source = try #require(try await engine.source(of: newest))
-        var override = try #require(settings.override)
-        try change(&override)
-        let basis = ReleaseSpec.Basis(settings.stack, newest: newest)
-        settings.override = override
-        var release = try StackDefinition(again: source, of: try await engine.spec(of: newest), settings: settings)
-            .release(prunes: true)
-        release.basis = basis
-        release.keepsChanges = true
+        try edit(&settings)
+        guard let template = try await engine.source(of: basis)?.template else { throw Failure("no template is kept") }
+        var release = try Self.release(of: template, settings)
+        release.continue(as: .edit, after: releases)
         return try await send(release, as: person)
+    }
+
+    /// Stores a variable, as `stack env set --no-release` does.
+    func store(_ name: String, value: String, in stack: String, as person: String? = nil) async throws {
+        try await site.engine(as: person).editSettings(of: stack) { $0.variables[name] = .init(value, isSecret: false) }
     }
 
     /// Stores a variable and gives it to the service `web`, as `stack env set --service` does.
     @discardableResult
     func set(_ name: String, to value: String, in stack: String, as person: String? = nil) async throws -> Plan {
-        try await site.engine(as: person).editSettings(of: stack) { $0.variables[name] = .init(value, isSecret: false) }
+        try await store(name, value: value, in: stack, as: person)
         return try await edit(stack, as: person) { try $0.set(["environment", name], of: "web", to: "${\(name)}") }
     }
 
@@ -132,8 +175,17 @@ struct StackUsers {
         change(&spec)
         try await site.engine(as: person).call(
             .post, ["services", service.id, "update"], query: [("version", "\(service.version.index)")], json: spec)
-        let paths = try SpecDifference.list(service.spec, spec).map(\.path)
-        return Plan(changes: paths.isEmpty ? [:] : [name: paths])
+        return Plan(changes: try Self.differences([name: service.spec], [name: spec]))
+    }
+
+    /// Replaces the tasks of a stack, as `stack restart` does.
+    func restart(_ stack: String, as person: String? = nil) async throws -> Plan {
+        let names = try await site.engine(as: person).servicesToRestart(in: stack, named: []).compactMap(\.name)
+        guard !names.isEmpty else { throw Failure("no service is shown") }
+        for name in names {
+            try await update(name, as: person) { $0.taskTemplate.forceUpdate = ($0.taskTemplate.forceUpdate ?? 0) + 1 }
+        }
+        return Plan(changes: Dictionary(uniqueKeysWithValues: names.map { ($0, []) }))
     }
 
     @discardableResult
@@ -142,24 +194,120 @@ struct StackUsers {
         let release = try await engine.fetch(ReleaseSpec.self, path, query: [("to", "\(number)")])
         let changes = try await StackCheck.passed(by: release, engine) { try release.changes(from: $0) }.changes
         let hazards = await engine.hazards(of: release, over: snapshot.services(of: stack), returnsData: false)
-        try await engine.call(.post, path, query: [("to", "\(number)")])
-        try await site.lead()
-        return Plan(hazards: hazards, changes: Self.paths(changes))
+        let progress = try await engine.fetch(ReleaseProgress.self, path, query: [("to", "\(number)")], method: .post)
+        return try await follow(progress, of: Plan(hazards: hazards, changes: Self.paths(changes)))
     }
 
-    private func send(_ draft: ReleaseSpec, as person: String?) async throws -> Plan {
+    /// Saves the managers' state, as a backup does.
+    func backUp() async throws {
+        var backup = ClusterBackup(id: "\(site.cluster.store.applied.index)", at: site.cluster.time.wall)
+        backup.phase = .done
+        try await site.cluster.write { [backup] in
+            if $0.snapshot.backupConfiguration == nil { try $0.put(BackupConfiguration.example(at: start)) }
+            try $0.put(backup)
+        }
+        try backups.saveState(to: snapshot.backupRepository(.cluster), tags: [backup.tag])
+    }
+
+    /// Removes a stack and keeps its volumes, as `stack rm` does.
+    func remove(_ stack: String, as person: String? = nil) async throws {
+        let engine = site.engine(as: person)
+        try await engine.call(.delete, ["cluster", "stacks", stack], query: [("keepPreview", "1")])
+        for service in snapshot.services(of: stack) { try await engine.call(.delete, ["services", service.id]) }
+        try await node?.settle()
+        for network in snapshot.all(Network.self) where network.labels[StackLabel.name] == stack {
+            try await engine.call(.delete, ["networks", network.id])
+        }
+    }
+
+    /// Brings a removed stack back from the newest backup, as `backup restore` does after it has restored the data.
+    func restore(_ stack: String, as person: String? = nil) async throws -> Plan {
+        let (cluster, path) = (site.cluster, ["cluster", "stacks", stack, "restore"])
+        let dispatcher = Dispatcher(
+            store: cluster.store, proposer: cluster.proposer, clock: cluster.time, members: cluster.members,
+            logs: LogBroker())
+        let engine = site.engine(as: person) { api in
+            let term = LeaderTerm(api: api, dispatcher: dispatcher, members: cluster.members)
+            api.use(BackupFeature(term, storage: backups, drillNodes: nil, registries: nil))
+        }
+        let restore = try await engine.fetch(StackRestore.self, path + ["plan"], method: .post)
+        let plan = Plan(
+            changes: Dictionary(uniqueKeysWithValues: restore.services.map { ($0, []) }),
+            isHalfDeployed: restore.failedRelease != nil)
+        return try await follow(try await engine.fetch(ReleaseProgress.self, path, method: .post), of: plan)
+    }
+
+    private static func release(of files: [String: String], _ settings: PushSettings) throws -> ReleaseSpec {
+        let folder = try TemporaryDirectory("project")
+        return try ProjectBundle(texts: files).definition(
+            in: folder.path, settings, variables: settings.stack.variables
+        )
+        .release(prunes: true)
+    }
+
+    private static func release(of template: AppTemplate, _ settings: PushSettings) throws -> ReleaseSpec {
+        let choices = TemplateProject.Choices(stack: settings.stack.id, variables: settings.stack.variables, at: start)
+        var release = try release(of: TemplateProject(template, choices).files, settings)
+        release.template = template
+        release.sourceContent?.template = template
+        return release
+    }
+
+    private func send(_ draft: ReleaseSpec, as person: String?, build: Build? = nil) async throws -> Plan {
         let engine = site.engine(as: person)
         let continuation = try await engine.continuation(of: draft)
         var release = continuation.release
-        let changes = try await StackCheck.passed(by: release, engine) { [release] in
-            try StackChanges(release.stackToWrite, from: $0).sparing(release.spared)
+        if node != nil { release.timeoutNanoseconds = Self.timeout.nanoseconds }
+        let built = Set(draft.stack.services.compactMap(\.build).flatMap(\.names))
+        let isOutdated = { (service: StackService) in
+            service.spec.namesImage(among: built)
+                && site.services[service.name]?.spec.pinnedImage.digest != build?.digest
+        }
+        let changes = try await StackCheck.passed(by: release, engine) { [release] state in
+            var state = state
+            state.failed.formUnion(release.dueReruns(in: state))
+            return try StackChanges(release.stackToWrite, from: state, built: built, resolvesImages: isOutdated)
+                .sparing(release.spared)
         }.changes
-        release.note(changes, built: []) { _ in false }
-        try await engine.call(.post, EngineClient.releases(of: release.stack.name), json: release)
+        let digests = try built.map { name in
+            guard let digest = build?.digest else { throw BuildFailure() }
+            return (name, digest)
+        }
+        release.note(changes, built: built, digests: Dictionary(uniqueKeysWithValues: digests), isRefreshed: isOutdated)
+        // The manager that is asked looks up the digests of tags.
+        for (name, image) in release.images where image.needsLookup && node != nil {
+            release.images[name]?.name = Program(image: image.name).pinned(as: image.name)
+        }
+        let plan = Plan(
+            hazards: continuation.hazards, setBack: continuation.setBack, changes: Self.paths(changes),
+            isHalfDeployed: continuation.notes.first?.contains("half deployed") == true,
+            isUpToDate: changes.isEmpty && changes.leftOver.isEmpty
+                && release.stack.unchangedSummary.hasSuffix("up to date"))
+        let path = EngineClient.releases(of: release.stack.name)
+        return try await follow(
+            try await engine.fetch(ReleaseProgress.self, path, method: .post, json: release), of: plan)
+    }
+
+    /// - Throws: `ReleaseFailure`.
+    private func follow(_ progress: ReleaseProgress, of plan: Plan) async throws -> Plan {
         try await site.lead()
-        let made = try #require(snapshot.releases(of: release.stack.name).last)
-        try #require(made.state == .done, "\(made.failure ?? "")")
-        return Plan(hazards: continuation.hazards, setBack: continuation.setBack, changes: Self.paths(changes))
+        let release = try #require(snapshot.get(StackRelease.self, progress.release.id))
+        guard release.state == .done else { throw ReleaseFailure(plan: plan, cause: release.failure ?? "") }
+        return plan
+    }
+
+    /// The differences between services, in the form of `Plan.changes`. A service that only restarts has no paths.
+    static func differences(_ old: [String: ServiceSpec], _ new: [String: ServiceSpec]) throws -> [String: [String]] {
+        var result = Dictionary(
+            uniqueKeysWithValues: Set(old.keys).symmetricDifference(new.keys).map { ($0, [String]()) })
+        for (name, spec) in new {
+            guard let former = old[name], former != spec else { continue }
+            let paths = try SpecDifference.list(former, spec).map(\.path)
+            if !paths.isEmpty || former.taskTemplate.forceUpdate ?? 0 != spec.taskTemplate.forceUpdate ?? 0 {
+                result[name] = paths
+            }
+        }
+        return result
     }
 
     private static func paths(_ changes: StackChanges) -> [String: [String]] {
