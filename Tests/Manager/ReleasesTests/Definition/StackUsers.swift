@@ -195,7 +195,8 @@ struct StackUsers {
         let changes = try await StackCheck.passed(by: release, engine) { try release.changes(from: $0) }.changes
         let hazards = await engine.hazards(of: release, over: snapshot.services(of: stack), returnsData: false)
         let progress = try await engine.fetch(ReleaseProgress.self, path, query: [("to", "\(number)")], method: .post)
-        return try await follow(progress, of: Plan(hazards: hazards, changes: Self.paths(changes)))
+        let plan = Plan(hazards: hazards, keptProtections: release.keptProtections, changes: Self.paths(changes))
+        return try await follow(progress, of: plan)
     }
 
     /// Saves the managers' state, as a backup does.
@@ -279,7 +280,8 @@ struct StackUsers {
             release.images[name]?.name = Program(image: image.name).pinned(as: image.name)
         }
         let plan = Plan(
-            hazards: continuation.hazards, setBack: continuation.setBack, changes: Self.paths(changes),
+            hazards: continuation.hazards, setBack: continuation.setBack, keptProtections: release.keptProtections,
+            changes: Self.paths(changes),
             isHalfDeployed: continuation.notes.first?.contains("half deployed") == true,
             isUpToDate: changes.isEmpty && changes.leftOver.isEmpty
                 && release.stack.unchangedSummary.hasSuffix("up to date"))
