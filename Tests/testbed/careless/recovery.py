@@ -39,7 +39,11 @@ def recover(target, backup, may_keep_disks, user):
     if any("after a restore" in warning for warning in backup.get("Warnings") or []):
         command += " --as-is"
     result = user.once(command)
-    if not result or re.search(r"could not|damaged", result.output):
+    own = {volume[1]} if volume else set().union(*(each.place | each.other_places for each in servers))
+    is_partial = result.status == 1 and bool(backup.get("Only")) and lacks_only_others(result.output, own)
+    if is_partial:
+        user.shell.accept(result)
+    if not (result or is_partial) or re.search(r"could not|damaged", result.output):
         user.judge.fault(f"the backup is listed as ok, and recover says: {result.error.strip()[-600:]}",
                          "it is recovered", now())
     if not cluster.is_manager("host1"):
@@ -48,6 +52,12 @@ def recover(target, backup, may_keep_disks, user):
     if not wait_until(lambda: not cluster.operations() and not unrestored(cluster), OPERATION_SECONDS):
         user.judge.fault(f"all hosts have joined, and yet: {unrestored(cluster)}", "all volumes are restored", now())
     return not ledgers or user.revive(f"clusterctl stack start shop {' '.join(project.file['services'])} {{wait}}")
+
+
+def lacks_only_others(output, own):
+    """Whether `recover` has failed only for other places than these. A backup of one stack or volume lacks them."""
+    missing = re.findall(r"^(\S+) +host\d +missing +(.*)", output, re.M)
+    return bool(missing) and all(name not in own and note == "the backup has not saved it" for name, note in missing)
 
 
 def unrestored(cluster):

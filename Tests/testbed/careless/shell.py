@@ -18,6 +18,7 @@ LINES_SHOWN = 4
 class Result:
     command: str
     node: str
+    begin: int
     status: int
     output: str
 
@@ -57,7 +58,8 @@ class Shell:
 
     def run(self, command, node="host1", is_harmless=False):
         begin = now()
-        result = Result(command, node, *self._cluster.execute(shlex.split(command), node, self._project.directory))
+        status, output = self._cluster.execute(shlex.split(command), node, self._project.directory)
+        result = Result(command, node, begin, status, output)
         self.note(f"{clock(begin)} {node}# {command}  [{result.status}, {(now() - begin) / 1e6:.1f} s]")
         print(result.output, file=self._transcript, flush=True)
         for line in re.findall(r"^(?!.*/witness)(?:Warning|clusterctl|Error|!!).*", result.output, re.M)[-LINES_SHOWN:]:
@@ -66,13 +68,17 @@ class Shell:
         if result.status is None:
             self._judge.fault(f"'{command}' does not end", f"a result within {COMMAND_SECONDS} s", now())
         elif result:
-            if snapshot := re.search(r"snapshot create \S+ (\S+)", command):
-                self._moments[snapshot[1]] = Moment(begin, now())
-            moments = self._named_moments(result)
-            self._judge.statements += statements(command, begin, result.output, moments, self._cluster.services)
+            self.accept(result)
         elif is_harmless:
             self._judge.fault(f"'{command}' has failed: {result.error.strip()[:600]}", "harmless work succeeds", now())
         return result
+
+    def accept(self, result):
+        """Counts a command as one that has succeeded."""
+        if snapshot := re.search(r"snapshot create \S+ (\S+)", result.command):
+            self._moments[snapshot[1]] = Moment(result.begin, now())
+        self._judge.statements += statements(result.command, result.begin, result.output, self._named_moments(result),
+                                             self._cluster.services)
 
     def note_backups(self):
         try:
