@@ -2,7 +2,7 @@
 
 import re
 
-from shell import wait_until
+from shell import parse_time, wait_until
 from user import OPERATION_SECONDS
 from witness import now
 
@@ -39,8 +39,7 @@ def recover(target, backup, may_keep_disks, user):
     if any("after a restore" in warning for warning in backup.get("Warnings") or []):
         command += " --as-is"
     result = user.once(command)
-    own = {volume[1]} if volume else set().union(*(each.place | each.other_places for each in servers))
-    is_partial = result.status == 1 and bool(backup.get("Only")) and lacks_only_others(result.output, own)
+    is_partial = result.status == 1 and lacks_only_others(result.output, backup, servers, volume and volume[1])
     if is_partial:
         user.shell.accept(result)
     if not (result or is_partial) or re.search(r"could not|damaged", result.output):
@@ -54,10 +53,14 @@ def recover(target, backup, may_keep_disks, user):
     return not ledgers or user.revive(f"clusterctl stack start shop {' '.join(project.file['services'])} {{wait}}")
 
 
-def lacks_only_others(output, own):
-    """Whether `recover` has failed only for other places than these. A backup of one stack or volume lacks them."""
-    missing = re.findall(r"^(\S+) +host\d +missing +(.*)", output, re.M)
-    return bool(missing) and all(name not in own and note == "the backup has not saved it" for name, note in missing)
+def lacks_only_others(output, backup, servers, volume):
+    """Whether `recover` misses only places that a backup of one volume or one stack need not have."""
+    current = {each.key: each for each in servers if each.started < parse_time(backup["CreatedAt"])}
+    own = {(name, each.node) for each in current.values() for name in each.place | each.other_places
+           if not volume or name == volume}
+    missing = re.findall(r"^(\S+) +(host\d) +(?:missing|damaged) *(.*)", output, re.M)
+    return bool(backup.get("Only") and missing) and all(
+        (name, node) not in own and note == "the backup has not saved it" for name, node, note in missing)
 
 
 def unrestored(cluster):

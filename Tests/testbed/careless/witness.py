@@ -28,6 +28,7 @@ class Server:
     # The names by which messages may refer to the volume or bind mount with its rows, and to its other writable mounts.
     place: set = field(default_factory=set)
     other_places: set = field(default_factory=set)
+    started: int = 0
     last_write: int = 0
     is_running: bool = True
 
@@ -110,7 +111,7 @@ class Witness:
             if not hello:
                 return
             *identity, is_database, is_mounted, directory = hello[2:]
-            server = Server(*identity, is_database == "1", is_mounted == "1", directory)
+            server = Server(*identity, is_database == "1", is_mounted == "1", directory, started=int(hello[1]))
             self._count_unread(1)
             try:
                 self._locate(server)
