@@ -35,10 +35,10 @@ def rename_database_and_volume(user):
 
 
 def lasting_edit(user):
-    """Changes that stay for the later steps. With start-first, an anonymous volume would no longer count as data."""
-    has_source = user.project.data_mount(user.ledger)[0]
-    choices = [edits.mount_parent, edits.save_data] + [edits.start_first] * bool(has_source)
-    choices += [edits.rename_service] * bool(has_source or user.ledger in DATABASES)
+    """Changes that stay for the later steps. Some would give up the anonymous volume of an unknown program."""
+    choices = [edits.mount_parent, edits.save_data]
+    if user.project.data_mount(user.ledger)[0] or user.ledger in DATABASES:
+        choices += [edits.start_first, edits.rename_service]
     user.edit([user.random.choice(choices)])
 
 

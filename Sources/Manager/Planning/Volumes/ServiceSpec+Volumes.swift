@@ -6,9 +6,13 @@ extension ServiceSpec {
     package var leavesDataBehind: Bool { labels?[PlacementLabels.lostNode] == "replace" }
 
     /// Whether anonymous volumes keep its task on its node. A service that can run twice is taken to keep no state in them.
+    /// A database never runs twice: its node stops the old server first.
     package var isBoundByAnonymousVolumes: Bool {
-        replicas == 1 && !isJob && !isOneTimeCommand && (!asksForOverlap || exclusiveVolume != nil)
+        replicas == 1 && !isJob && !isOneTimeCommand && (!asksForOverlap || exclusiveVolume != nil || isDurableDatabase)
     }
+
+    /// Whether it is a database other than Redis and Valkey, which mostly serve as caches.
+    package var isDurableDatabase: Bool { DatabaseSuccession.isDatabase(self) && !ServiceProgram(self).isKeyValueStore }
 
     /// Whether its settings ask for updates in which old and new tasks run at the same time.
     package var asksForOverlap: Bool { updateConfig?.order == "start-first" || asksForBlueGreen }

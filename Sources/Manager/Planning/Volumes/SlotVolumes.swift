@@ -50,9 +50,12 @@ package struct SlotVolumes {
     /// The same on one node.
     package func anonymous(on nodeID: String) -> [ClusterVolume] { anonymous.filter { $0.nodeID == nodeID } }
 
-    /// The records that the slot is bound to and that the task would mount. Those of former versions stay for a rollback.
+    /// The records that the slot is bound to, and that the task would mount or that have its database. Those of former versions stay for
+    /// a rollback.
     package var bound: [ClusterVolume] {
-        snapshot.volumes(boundTo: slot).filter { $0.volume.mounting == nil && mounts($0) && mayUse($0) }
+        snapshot.volumes(boundTo: slot).filter {
+            $0.volume.mounting == nil && (mounts($0) || hasDatabase($0)) && mayUse($0)
+        }
     }
 
     /// The data that the slot may have had under another name.
@@ -91,6 +94,18 @@ package struct SlotVolumes {
             task.localVolumeNames(nodeID: nodeID, node) { task.team(mounting: $0) == nil }.contains(name)
         }
         return isGranted ? nil : tasks.lazy.compactMap(\.volumeLimit?.team).first
+    }
+
+    /// Whether the slot's database has last run on it, and no other source takes its path. Any other node would start it empty.
+    private func hasDatabase(_ record: ClusterVolume) -> Bool {
+        let mounts = tasks[0].spec.containerSpec?.mounts ?? []
+        return tasks[0].formerUses(in: snapshot).contains { used, use in
+            guard used.id == record.id,
+                !mounts.contains(where: { $0.target == use.target && $0.source?.isEmpty == false })
+            else { return false }
+            let program = ServiceProgram(service.spec)
+            return program.keepsDatabase(at: use.target) && !program.isKeyValueStore
+        }
     }
 
     private func mounts(_ record: ClusterVolume) -> Bool {

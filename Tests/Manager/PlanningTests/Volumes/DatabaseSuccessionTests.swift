@@ -3,6 +3,7 @@ import Platform
 import Store
 import Testing
 
+@testable import ControlAPI
 @testable import ManagerTestSupport
 @testable import Planning
 
@@ -38,6 +39,38 @@ struct DatabaseSuccessionTests {
         let task = try #require(test.world.running("database").first)
         #expect(task.nodeID == node && task.data?.stackServices == ["database"])
         #expect(task.data?.choices == [.init(of: "db", by: "database", copies: true)])
+    }
+
+    @Test func databaseWithoutItsMountWaitsForTheNodeOfItsDataUntilThatIsReleased() throws {
+        var test = try FolderWorld()
+        try add("db", to: &test)
+        let home = try #require(test.world.nodes("db").first)
+        try test.world.set(home, .pause)
+        try test.world.updateService("db") { $0.taskTemplate.containerSpec?.mounts = nil }
+        try test.settle()
+        let wanted = test.world.snapshot.tasks(ofService: "db").filter { $0.desiredState <= .running }
+        #expect(!wanted.isEmpty && wanted.allSatisfy { $0.nodeID ?? home == home })
+        try test.world.decide("db.1") { try $0.release() }
+        #expect(test.world.nodes("db").count == 1 && test.world.nodes("db") != [home])
+    }
+
+    @Test(arguments: [("postgres:17", false, true), ("postgres:17", true, true), ("redis:7", false, false)])
+    func anonymousVolumeKeepsADatabaseThatMayRunTwice(image: String, isScaledUp: Bool, waits: Bool) throws {
+        var test = try FolderWorld()
+        try test.world.add("db", labels: [StackLabel.name: "shop"]) {
+            $0.taskTemplate.containerSpec = ContainerSpec(image: image)
+            $0.updateConfig = UpdateConfig(order: "start-first")
+        }
+        try test.world.settle()
+        let home = try #require(test.world.nodes("db").first)
+        var volume = NodeVolume(name: "anonymous", owner: "db.1")
+        volume.target = "/var/lib/postgresql/data"
+        try test.world.report([volume], from: home)
+        try test.world.settle()
+        if isScaledUp { try test.world.updateService("db") { $0.mode = .replicated(2) } }
+        try test.world.set(home, .drain)
+        try test.world.settle()
+        #expect(test.world.running("db").contains { $0.slot == 1 && $0.nodeID != home } == !waits)
     }
 
     @Test func databaseOfAnotherStackIsNoPredecessor() throws {
