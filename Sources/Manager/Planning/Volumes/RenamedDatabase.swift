@@ -29,7 +29,7 @@ struct RenamedDatabase {
         let places = task.dataMounts(nodeID: "", nil).filter { targets.contains($0.mount.target) }
         let own = places.flatMap { snapshot.volumes(named: $0.name) }
         // A share or a plugin may have the files already.
-        guard !mounts.contains(where: { $0.mounting != nil }), !own.contains(where: { $0.hasData(besides: slot) }),
+        guard !mounts.contains(where: { $0.mounting != nil }), !own.contains(where: \.hasData),
             !DatabaseSuccession.isRollingBackByRule(service, snapshot)
         else { return nil }
         let present = (DatabaseSuccession.stackServices(of: service, snapshot) ?? []).map { $0.lowercased() }
@@ -117,10 +117,9 @@ struct RenamedDatabase {
 }
 
 extension ClusterVolume {
-    /// Whether it has files that the slot has not written. A directory without a task is reported only if it has content.
-    fileprivate func hasData(besides slot: String) -> Bool {
-        state == .present && isReleased != true
-            && (uses != nil || volume.size ?? 0 > 0 || volume.isFolder && !slots.contains(slot))
+    /// Whether it is known to have data. The only file of a directory that no task has used may be a `.gitkeep`.
+    fileprivate var hasData: Bool {
+        state == .present && isReleased != true && (uses != nil || !volume.isFolder && volume.size ?? 0 > 0)
     }
 
     /// Whether a service of the stack has made that use. An external volume lacks the stack's label, so the slot's name counts too.

@@ -111,6 +111,17 @@ struct DatabaseSuccessionTests {
         #expect(test.world.nodes("shop_database").count == 1)
     }
 
+    @Test func renamedDatabaseWaitsIfOnlyAnotherNodeHasItsNewDirectory() throws {
+        var test = try worldWithoutDatabase()
+        test.disks["node1"]?["/srv/new"] = .init(rows: 1)
+        try test.add("shop_database", ["/srv/new:/var/lib/postgresql/data"])
+        try test.settle()
+        #expect(test.world.waits("shop_database").first?.contains("needs /srv/new on node1") == true)
+        try choose("shop_db", "/srv/new", copies: false, &test)
+        try test.settle()
+        #expect(test.world.nodes("shop_database") == ["node1"])
+    }
+
     @Test func renamedDatabasesWithExternalVolumesEachGoToTheirOwnData() throws {
         var test = try FolderWorld()
         try add("shop_db", on: "node2", to: &test)
