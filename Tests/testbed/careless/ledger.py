@@ -51,6 +51,8 @@ class Ledger:
         self._acknowledged = {}
         # The files that the user has given up. A server may go on writing to them until it is stopped.
         self._abandoned = set()
+        # What it has written there since. Its successor may write the same row, in the same microsecond.
+        self._abandoned_rows = set()
         self._used = set()
         self._fulfilled = set()
 
@@ -60,7 +62,9 @@ class Ledger:
         if report.file == self._runs[-1].file:
             self._runs[-1].written |= report.rows
             self._acknowledged.update(dict.fromkeys(report.rows, report.time))
-        elif report.server.is_first and report.file not in self._abandoned:
+        elif report.file in self._abandoned:
+            self._abandoned_rows |= report.rows
+        elif report.server.is_first:
             self._abandoned.add(report.file)
             self._fault(f"{report.server} still writes to its previous files, and {self._runs[-1].server} to others",
                         "the service has one set of files", report.time)
@@ -163,7 +167,7 @@ class Ledger:
 
     def _is_earlier_state(self, rows):
         # A server that is killed may leave a row that it has not acknowledged.
-        known = self._acknowledged.keys()
+        known = self._acknowledged.keys() - self._abandoned_rows
         return not rows & known or any(rows & known == run.rows & known for run in self._runs[:-1])
 
     def _expectation(self, restore):

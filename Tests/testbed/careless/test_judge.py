@@ -141,6 +141,15 @@ class JudgeTests(unittest.TestCase):
         self.judge.read([old])
         self.assert_faults(1)
 
+    def test_same_row_in_old_and_new_files_is_no_fault(self):
+        old = Report(200, "wrote", self.server, self.file, frozenset([200]))
+        self.say("clusterctl volume replace --empty shop_db new", "uses new without the files of shop_db")
+        self.start([])
+        self.judge.read([old, Report(200, "wrote", self.server, self.file, frozenset([200, 210]))])
+        self.say("clusterctl volume replace --empty new shop_db", "uses shop_db without the files of new")
+        self.start([10, 20, 30, 200])
+        self.assert_faults(0)
+
     def test_consecutive_seeds_draw_every_card(self):
         cards = list(range(157))
         self.assertEqual({card for seed in range(7, 7 + SEEDS_PER_ROUND) for card in deal(cards, seed)}, set(cards))
