@@ -125,7 +125,8 @@ package struct DataChange {
             requiresCopy =
                 outcome == .copy && choice != nil && node?.reaches(dispatchLevel: DispatchLevel.requiredCopies) == true
         } else if choice == nil, nextExists, !(isAutomatic && isBehind) {
-            outcome = .leave
+            // Another node knows nothing of the database's last run, so it would not ask.
+            if elsewhere == nil || !task.asksBeforeLeaving(databaseAt: use.target, snapshot) { outcome = .leave }
         }
     }
 
@@ -169,6 +170,22 @@ extension ClusterVolume {
 }
 
 extension ClusterTask {
+    /// Whether a database other than a cache keeps its files in a mount at this path.
+    func keepsDatabase(at target: String) -> Bool {
+        let container = spec.containerSpec
+        let program = ServiceProgram(
+            image: container?.image ?? "", words: (container?.command ?? []) + (container?.args ?? []),
+            environment: container?.env ?? [])
+        return program.keepsDatabase(at: target) && !program.isKeyValueStore
+    }
+
+    /// Whether a user has to choose before it starts on other files at this path.
+    fileprivate func asksBeforeLeaving(databaseAt target: String, _ snapshot: Snapshot) -> Bool {
+        keepsDatabase(at: target)
+            && snapshot.get(Service.self, serviceID).map { DatabaseSuccession.isRollingBackByRule($0, snapshot) }
+                != true
+    }
+
     /// Whether a task of its slot runs with a writable mount of the source, or has done so since that time.
     fileprivate func hasRun(with source: String, since time: Timestamp, _ snapshot: Snapshot) -> Bool {
         snapshot.taskSet(ofService: serviceID).contains { other in

@@ -100,11 +100,8 @@ package struct SlotVolumes {
     private func hasDatabase(_ record: ClusterVolume) -> Bool {
         let mounts = tasks[0].spec.containerSpec?.mounts ?? []
         return tasks[0].formerUses(in: snapshot).contains { used, use in
-            guard used.id == record.id,
-                !mounts.contains(where: { $0.target == use.target && $0.source?.isEmpty == false })
-            else { return false }
-            let program = ServiceProgram(service.spec)
-            return program.keepsDatabase(at: use.target) && !program.isKeyValueStore
+            used.id == record.id && !mounts.contains { $0.target == use.target && $0.source?.isEmpty == false }
+                && tasks[0].keepsDatabase(at: use.target)
         }
     }
 

@@ -41,6 +41,19 @@ struct DatabaseSuccessionTests {
         #expect(task.data?.choices == [.init(of: "db", by: "database", copies: true)])
     }
 
+    @Test(arguments: [("node1", DataChange.Outcome.undecided), ("node2", .leave)])
+    func databaseNeedsAChoiceForAPlaceThatOnlyAnotherNodeHas(node: String, outcome: DataChange.Outcome) throws {
+        var test = try FolderWorld()
+        try add("db", on: "node2", to: &test)
+        test.disks[node]?["other"] = .init(rows: 1)
+        try test.settle()
+        var task = try #require(test.world.running("db").first)
+        task.spec.containerSpec?.mounts = FolderWorld.mounts(["other:/var/lib/postgresql/data"])
+        #expect(DataChange.all(of: task, test.world.snapshot).map(\.outcome) == [outcome])
+        try choose("db", "other", copies: false, &test)
+        #expect(DataChange.all(of: task, test.world.snapshot).map(\.outcome) == [.leave])
+    }
+
     @Test func databaseWithoutItsMountWaitsForTheNodeOfItsDataUntilThatIsReleased() throws {
         var test = try FolderWorld()
         try add("db", to: &test)
