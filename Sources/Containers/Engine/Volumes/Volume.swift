@@ -23,7 +23,7 @@ public struct Volume: Codable, Sendable, Equatable {
     public var createdAt: Timestamp
     /// For the driver `martlet`: the ID that its data has on all nodes.
     public var lineage: String?
-    /// The ID of the `VolumeOperation` that brought it here.
+    /// The ID of the `VolumeOperation` that brought it here. A restore in place sets its ID with a suffix.
     public var arrivedBy: String?
     /// For a volume that a restore on another node has set aside: the labels that an undo gives back to it.
     public var previousLabels: [String: String]?

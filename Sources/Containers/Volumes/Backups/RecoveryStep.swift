@@ -136,6 +136,10 @@ struct RecoveryStep: Sendable {
             } else {
                 try await replace(folder, of: own, by: incoming(wanted))
             }
+            // A database must not take these for the files that it has left. With the bare ID, a failure would remove the volume.
+            var restored = volumes.store.volume(own.name) ?? own
+            restored.arrivedBy = "\(operation.id) in place"
+            try await volumes.describe(restored)
             // The tasks may start before this node hears that the operation is done.
             try await volumes.release(own.name, from: operation.id)
         }
