@@ -72,4 +72,17 @@ import Testing
         let rejected = task("b", .rejected, age: 2, error: "incomplete", firstStart: .failed)
         #expect((judge([rejected, next], former: ["b"]).verdict == .converging) == hasChosen)
     }
+
+    @Test func earlierFailedFirstStartDoesNotCountForADelayedTaskWithAChoice() throws {
+        let rejected = task("b", .rejected, age: 2, error: "incomplete", firstStart: .failed)
+        let failed = try #require(rejected.failedFirstStart)
+        var next = task("c", .ready, age: 3)
+        next.desiredState = .ready
+        next.notBefore = Timestamp(seconds: 60)
+        next.quickEnds = 1
+        next.changeData {
+            $0.choices = [FirstStart.Choice.discard.replacement(of: failed.source, taskID: failed.taskID)]
+        }
+        #expect(judge([rejected, next], former: ["b"]).verdict == .converging)
+    }
 }

@@ -48,7 +48,9 @@ public struct Volume: Codable, Sendable, Equatable {
     public func independent(named name: String) -> Volume {
         var volume = self
         (volume.name, volume.arrivedBy) = (name, nil)
-        volume.labels = labels.filter { !VolumeLabel.isReserved($0.key) && $0.key != StackLabel.name }
+        volume.labels = labels.filter {
+            !VolumeLabel.isReserved($0.key) && ![StackLabel.name, VolumeLabel.outdated].contains($0.key)
+        }
         return volume
     }
 

@@ -128,14 +128,15 @@ package struct Convergence: Equatable {
         verdict = judge(service, condition)
     }
 
-    /// The failed first start of a slot's last attempt. One from before the wait counts only during a long restart delay, which a user's
-    /// choice would have ended.
+    /// The failed first start of a slot's last attempt. One from before the wait counts only while the next attempt is delayed,
+    /// and has no choice of the user.
     private static func blockingFirstStart(_ byAge: [ClusterTask], former: Set<String>) -> FirstStart? {
         guard let last = byAge.last(where: { $0.status.state >= .starting }), let newest = byAge.last else {
             return nil
         }
         let isDelayed =
             newest.desiredState == .ready && newest.quickEnds != nil && newest.notBefore ?? .zero > newest.updatedAt
+            && newest.nodeID != nil && last.failedFirstStart?.choice(among: newest.data?.choices ?? []) == nil
         return failures.contains(last.status.state) && (!former.contains(last.id) || isDelayed)
             ? last.failedFirstStart : nil
     }
