@@ -73,6 +73,21 @@ struct FirstStartTests {
         await node.close()
     }
 
+    @Test func dataOnWhichAnUnguardedServerHasRunIsNotOfferedForDiscarding() async throws {
+        let node = try await TestNode.open(try TestFolder())
+        let first = try await node.run(task(node))
+        try Files.write(path("version", node), [])
+        try await node.engine.remove(first, force: true)
+        #expect(try await next(node)?.state == .failed)
+
+        var server = try task(node, isGuarded: false)
+        server.entrypoint = ["/bin/sh", "-c", "sleep 1000 || exec postgres"]
+        server.mounts = [try MountText.parse("db:/var/lib/postgresql/data")]
+        try await node.engine.remove(node.run(server), force: true)
+        #expect(try await next(node) == nil)
+        await node.close()
+    }
+
     @Test(arguments: ["healthy", "empty", "unguarded"]) func otherFirstStartsBlockNoTask(kind: String) async throws {
         let node = try await TestNode.open(try TestFolder())
         let first = try await node.run(task(node, isGuarded: kind != "unguarded"))

@@ -32,6 +32,12 @@ extension ContainerEngine {
 
     /// Notes and marks the empty directories of a container that is about to start.
     func beginFirstStart(of id: String) async {
+        if let record = table[id], !record.guardsFirstStart, let server = await server(in: record), server.isKnown {
+            // It will write real data, which no later message may offer to discard.
+            for directory in record.topDirectories(of: server) {
+                await inspect(directory, of: record, FirstStartMark.remove(from:))
+            }
+        }
         guard let record = table[id], record.specification.startLimit != nil,
             record.specification.database?.keepsData == true
         else { return }
