@@ -8,8 +8,8 @@ import subprocess
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
-# A command that takes longer counts as one that never ends. A backup of several nodes may stall for 45 s, even twice.
-COMMAND_SECONDS = 240
+# A command that takes longer counts as one that never ends.
+COMMAND_SECONDS = 120
 
 
 class Cluster:

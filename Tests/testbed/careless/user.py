@@ -12,7 +12,7 @@ from witness import now
 REVIVE_ATTEMPTS = 5
 # How long services get to start, and operations on volumes to end.
 START_SECONDS = 30
-OPERATION_SECONDS = 120
+OPERATION_SECONDS = 60
 # The stacks and services that commands and scenarios create beside shop.
 OTHER_STACKS = {"billing", "store", "shop-prod", "wiki"}
 OTHER_SERVICES = {"second", "third"}

@@ -38,6 +38,19 @@ extension Restic {
         failedLoads(in: errors, for: missingMessages).count >= missingReads || hasTruncatedFile(errors)
     }
 
+    /// Whether a running restic is retrying a lock that was removed after it had listed the locks.
+    static func retriesMissingLock(_ errors: String) -> Bool {
+        errors.lines.contains {
+            $0.hasPrefix(bytes: "Load(<lock/") && $0.mentions(anyOf: ["retrying after"])
+                && $0.mentions(anyOf: missingMessages)
+        }
+    }
+
+    /// Whether restic has ended without success during or after such retries.
+    static func wasStoppedAtMissingLock(_ output: ChildProcess.Output) -> Bool {
+        !output.status.isSuccess && retriesMissingLock(output.stderrText)
+    }
+
     /// Whether a backup has reported an error without a text. restic 0.14 does that for a corrupt parent snapshot.
     static func hasBlankError(_ errors: String) -> Bool { errors.cut(bytes: #""error":{},"#).after != nil }
 

@@ -32,6 +32,8 @@ package struct Restic: Sendable {
     static let firstAnswer = ["timeout", "\(firstAnswerSeconds)"]
     /// The limit on the wait for the exclusive lock of another process, such as the leader's removal of old backups.
     private static let lockWait: Duration = .seconds(120)
+    /// How often a command is started again because of a lock that has disappeared. The run after these waits for restic's retries.
+    private static let lockRestarts = 4
     /// The file in the folder of secrets that takes the messages of ssh. restic loses them if it ends before it has copied them.
     private static let sshLog = "ssh.log"
     private static let discardingOutput = ["sh", "-c", #"exec "$@" >/dev/null"#, "sh"]
@@ -174,6 +176,9 @@ package struct Restic: Sendable {
 
     // MARK: The process
 
+    /// Retries of restic that cannot succeed, and at which it is stopped.
+    private enum Stall { case missingPacks, missingLock }
+
     private static func hasSucceeded(_ output: ChildProcess.Output) -> Bool {
         output.status.isSuccess && !reportsDamage(output.stderrText)
     }
@@ -203,13 +208,30 @@ package struct Restic: Sendable {
         }
     }
 
+    /// Runs a command, and starts it again if it waits for a lock that another process has just removed.
+    ///
+    /// restic before 0.17 retries the download of such a lock for about 40 s. It has changed nothing by then, apart from adding its own lock.
+    ///
     /// - Parameter meter: with the field of `/proc/PID/io` that it gets.
     private func attempt(
         _ arguments: [String], through wrapper: [String] = [], input: [UInt8] = [], meter: (String, Meter)? = nil,
         stopsAtMissingPacks: Bool = false
     ) async throws -> ChildProcess.Output {
+        for _ in 0..<(arguments.contains("--no-lock") ? 0 : Self.lockRestarts) {
+            let output = try await runOnce(arguments, through: wrapper, input: input, meter: meter, until: .missingLock)
+            guard Self.wasStoppedAtMissingLock(output) else { return output }
+            _ = try await runOnce(["unlock"], through: Self.firstAnswer, until: .missingLock)
+        }
+        return try await runOnce(
+            arguments, through: wrapper, input: input, meter: meter, until: stopsAtMissingPacks ? .missingPacks : nil)
+    }
+
+    private func runOnce(
+        _ arguments: [String], through wrapper: [String], input: [UInt8] = [], meter: (String, Meter)? = nil,
+        until stall: Stall?
+    ) async throws -> ChildProcess.Output {
         let secrets = Identifier.randomHex(bytes: 8)
-        let log = stopsAtMissingPacks ? readLog(in: secrets) : nil
+        let log = stall == nil ? nil : readLog(in: secrets)
         let wrapper = (log.map(Self.logging) ?? []) + wrapper
         defer { try? Files.remove("\(host.resticDirectory)/\(secrets)") }
         let port = repository.isThroughLeader == true ? try await gateway.open(to: repository, loop: loop) : nil
@@ -227,14 +249,16 @@ package struct Restic: Sendable {
                 command, input: input, timeout: Program.longestRun, outputLimit: Self.outputBytes, loop: loop
             ) { child in
                 // Cancelled when restic has ended.
-                if meter != nil || log != nil { watching = Task { await watch(child, meter: meter, log: log) } }
+                if meter != nil || log != nil {
+                    watching = Task { await watch(child, meter: meter, log: log, for: stall) }
+                }
                 if port != nil { outage = Task { try await killAtOutage(child) } }
             }
             outage?.cancel()
             if !output.status.isSuccess, let error = try? await outage?.value { throw error }
             return output
         }
-        if let log { output.stderr += Self.beginning(of: log) }
+        if let log, Files.exists(log) { output.stderr += try Files.read(log, limit: Self.outputBytes) }
         if let log = try? Files.readText("\(host.resticDirectory)/\(secrets)/\(Self.sshLog)") {
             output.stderr = log.lines.filter { !$0.isEmpty }.flatMap { "ssh: \($0)\n".utf8 } + output.stderr
         }
@@ -248,10 +272,17 @@ package struct Restic: Sendable {
         return error
     }
 
-    private func watch(_ child: ChildProcess, meter: (field: String, take: Meter)?, log: String?) async {
+    private func watch(_ child: ChildProcess, meter: (field: String, take: Meter)?, log: String?, for stall: Stall?)
+        async
+    {
+        var isInterrupted = false
         while (try? await loop.time.pause(for: Self.meterInterval)) != nil {
-            if let log, Self.retriesInVain(String(decoding: Self.beginning(of: log), as: UTF8.self)) {
-                try? child.signal(SIGKILL)
+            let errors = String(decoding: log.map(Self.beginning) ?? [], as: UTF8.self)
+            if stall == .missingPacks, Self.retriesInVain(errors) { try? child.signal(SIGKILL) }
+            if stall == .missingLock, !isInterrupted, Self.retriesMissingLock(errors) {
+                // `timeout` forwards this signal, unlike SIGKILL.
+                try? child.signal(SIGINT)
+                isInterrupted = true
             }
             guard let meter, let text = try? Files.readText("/proc/\(child.pid)/io") else { continue }
             if let bytes = text.cut(bytes: "\(meter.field): ").after?.words.first.flatMap({ Int64($0) }) {
@@ -260,7 +291,7 @@ package struct Restic: Sendable {
         }
     }
 
-    /// The file in a folder of secrets that takes the messages of a restic that reads a snapshot.
+    /// The file in a folder of secrets that takes the messages of a restic that is watched while it runs.
     func readLog(in secrets: String) -> String { "\(host.resticDirectory)/\(secrets)/read.log" }
 
     /// A command that sends the messages of the program after it to a file.
