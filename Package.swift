@@ -300,7 +300,7 @@ let testTargets: [[Target]] = [
                 "Registry", "Engine", "Images", "Model", "DockerAPI", "HTTP", "Platform", "CLinux",
                 "ContainerTestSupport",
             ]),
-        tests("VolumesTests", of: ["Volumes", "Engine", "Model", "HTTP", "GRPC", "Platform"]),
+        tests("VolumesTests", of: ["Volumes", "Engine", "Model", "HTTP", "GRPC", "Platform", "ContainerTestSupport"]),
         tests(
             "EngineTests",
             of: [
