@@ -32,7 +32,7 @@ package struct RestorePlan {
         operations = try chosen.map { try rules.recovery(of: $0, request) }
         if request.name == nil {
             try addSubpaths(targets)
-            warnings = targets.warnings(for: backup, among: rows)
+            warnings += targets.warnings(for: backup, among: rows)
         }
         warnOfNewPlaces(in: rules.view.snapshot)
         warnOfEarlierBackups(in: rules.view.snapshot)
@@ -169,13 +169,19 @@ package struct RestorePlan {
         operations.append(next)
     }
 
-    /// Tells the nodes where a backup goes to a mount with another subpath.
+    /// Tells the nodes where a backup goes to a mount with another subpath, or warns that it does not.
     private mutating func addSubpaths(_ targets: RestoreTargets) throws(Refusal) {
         for (index, operation) in operations.enumerated() {
             for (name, id) in operation.backupRows {
-                guard let row = targets.view.snapshot.get(VolumeBackup.self, id),
-                    let subpaths = targets.subpaths(of: row, in: name)
-                else { continue }
+                guard let row = targets.view.snapshot.get(VolumeBackup.self, id) else { continue }
+                var found = targets.subpaths(of: row, in: name)
+                if row.volume.name == name {
+                    if operation.sourceID == operation.targetID {
+                        found = targets.movedSubpath(of: row, on: operation.targetID)
+                    }
+                    if found == nil { warnings += RestoreTargets(view: targets.view).layoutWarnings(for: row) }
+                }
+                guard let subpaths = found else { continue }
                 guard operation.sourceID == operation.targetID else {
                     throw Refusal(
                         .invalid,
@@ -191,7 +197,7 @@ package struct RestorePlan {
         for operation in operations where !operation.sourceID.isEmpty {
             for volume in operation.volumes {
                 guard let row = operation.backupIDs[volume.name].flatMap({ snapshot.get(VolumeBackup.self, $0) }),
-                    row.volume.name != volume.name
+                    row.volume.name != volume.name || operation.subpaths?[volume.name] != nil
                 else { continue }
                 let subpaths = operation.subpaths?[volume.name]
                 let path = { (name: String, subpath: String?) in

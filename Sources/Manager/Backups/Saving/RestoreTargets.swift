@@ -53,6 +53,44 @@ struct RestoreTargets {
         targets(of: row).others.first { $0.record.volume.name == name }?.subpaths
     }
 
+    /// The mounts that had the backup's own volume and still have it, with their subpaths at that time and now.
+    func remainingMounts(of row: VolumeBackup) -> [(service: String, mount: Mount, subpaths: VolumeOperation.Subpaths)]
+    {
+        users(of: row).flatMap { task, _ -> [(String, Mount, VolumeOperation.Subpaths)] in
+            guard let use = row.uses?.first(where: { $0.service == task.serviceName }), let saved = use.subpaths
+            else { return [] }
+            return task.dataMounts(nodeID: "", nil).filter {
+                $0.name == row.volume.name && use.paths.contains($0.mount.target)
+            }.map { (use.service, $0.mount, .init(saved: saved[$0.mount.target] ?? "", current: $0.mount.subpath)) }
+        }
+    }
+
+    /// The change of the subpath that all mounts of the backup's own volume have made; nil if the volume is to be restored as a whole.
+    ///
+    /// If one subpath contains the other, nothing tells whether the files have moved with the mount.
+    func movedSubpath(of row: VolumeBackup, on nodeID: String) -> VolumeOperation.Subpaths? {
+        let mounts = RestoreTargets(view: view).remainingMounts(of: row)
+        guard let moved = mounts.first?.subpaths, mounts.allSatisfy({ $0.subpaths == moved }),
+            mounts.contains(where: { $0.mount.readOnly != true }), !moved.saved.isEmpty, !moved.current.isEmpty,
+            !FolderPath.overlap("/" + moved.saved, "/" + moved.current),
+            let record = view.snapshot.volume(row.volume.name, on: nodeID), record.state == .present,
+            restoresSubpaths(record)
+        else { return nil }
+        return moved
+    }
+
+    /// A warning for each mount whose subpath has changed, if its volume is restored as a whole.
+    func layoutWarnings(for row: VolumeBackup) -> [String] {
+        let path = { (subpath: String) in subpath.isEmpty ? row.displayName : "\(row.displayName)/\(subpath)" }
+        let warnings = remainingMounts(of: row).filter { service, _, subpaths in
+            subpaths.saved != subpaths.current && view.snapshot.named(Service.self, service).contains { view.shows($0) }
+        }.map { service, mount, subpaths in
+            "\(service) now mounts \(path(subpaths.current)) at \(mount.target), but the backup has those files in "
+                + "\(path(subpaths.saved)). It may start without them. Move them there, or deploy the previous mount"
+        }
+        return Set(warnings).sorted()
+    }
+
     /// The other places that the services of a backup mount at its paths, and whether one of them still needs the backup's own.
     private func targets(of row: VolumeBackup) -> (others: [Target], isInUse: Bool) {
         var others: [Target] = []

@@ -105,6 +105,29 @@ import Testing
         #expect(plan.operations.map(\.subpaths) == [["new": .init(saved: "part", current: "")]])
     }
 
+    @Test func backupFollowsASubpathThatHasChangedWithinItsVolume() async throws {
+        let before = [mount("old", subpath: "a")]
+        let cluster = try await cluster(now: [mount("old", subpath: "b")]) {
+            $0.taskTemplate.containerSpec?.mounts = before
+        }
+        let plan = try RestorePlan(try oldBackup(cluster), OperationRequest(), rules(cluster))
+        #expect(plan.operations.map(\.subpaths) == [["old": .init(saved: "a", current: "b")]])
+        #expect(summaries(plan, cluster).last?.warnings == ["the backup of old/a goes to old/b, which has replaced it"])
+    }
+
+    @Test(arguments: [("a/b", false), ("b", true)])
+    func volumeIsRestoredWholeWithAWarningIfItsNewLayoutIsUnclear(subpath: String, hasSecondMount: Bool) async throws {
+        let unchanged = hasSecondMount ? [mount("old", subpath: "c", at: "/v1")] : []
+        let before = [mount("old", subpath: "a")] + unchanged
+        let cluster = try await cluster(now: [mount("old", subpath: subpath)] + unchanged) {
+            $0.taskTemplate.containerSpec?.mounts = before
+        }
+        let plan = try RestorePlan(shop, from: nil, OperationRequest(), rules(cluster))
+        #expect(plan.operations.map(\.subpaths) == [nil])
+        let warning = try #require(summaries(plan, cluster).last?.warnings?.first)
+        #expect(warning.hasPrefix("shop_db now mounts old/\(subpath) at /v0, but the backup has those files in old/a."))
+    }
+
     @Test func subpathIsNotFilledWhileItsNodeRunsAnEarlierVersion() async throws {
         var cluster = try await cluster(now: [mount("new", subpath: "part")])
         try cluster.world.change(Node.self, "node1") { $0.dispatchLevel = DispatchLevel.subpathRestores - 1 }
