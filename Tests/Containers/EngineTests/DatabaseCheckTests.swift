@@ -123,6 +123,32 @@ struct DatabaseCheckTests {
         await node.close()
     }
 
+    @Test func rollbackIsAskedOnceAboutNewerDataThatHasMovedToTheNode() async throws {
+        let node = try await TestNode.open(try TestFolder())
+        let rows = { (volume: String) in node.engine.volumes.local.data(volume) + "/rows" }
+        try await node.engine.remove(try await node.run(server("db", on: "old", node)), force: true)
+        try Files.write(rows("old"), Array("1".utf8))
+        var moved = Volume(name: "new")
+        moved.arrivedBy = "move"
+        try await node.engine.containerVolumes.install(moved, from: nil)
+        try Files.write(rows("new"), Array("2".utf8))
+        let spec = TaskSpec(containerSpec: ContainerSpec(image: "mysql"))
+        let task = ClusterTask(id: "t", createdAt: .zero, spec: spec, serviceID: "s", serviceName: "database", slot: 1)
+        func rollback(choosing choice: VolumeReplacement?) throws -> ContainerSpecification {
+            var result = try server("db", on: "old", node, choosing: choice)
+            result.database?.renamedData = .init(of: "new", at: "/var/lib/mysql", by: task)
+            return result
+        }
+        #expect(await refusal(of: try rollback(choosing: nil), node).hasPrefix("db would start on older files"))
+        let copy = VolumeReplacement(of: "new", by: "old", copies: true)
+        try await node.engine.remove(try await node.run(rollback(choosing: copy)), force: true)
+        #expect(try Files.readText(rows("old")) == "2")
+        try Files.write(rows("old"), Array("3".utf8))
+        _ = try await node.run(rollback(choosing: copy))
+        #expect(try Files.readText(rows("old")) == "3")
+        await node.close()
+    }
+
     @Test func databaseChangesItsVolumeOnlyAfterAChoice() async throws {
         let node = try await TestNode.open(try TestFolder())
         let rows = { (volume: String) in node.engine.volumes.local.data(volume) + "/rows" }

@@ -17,7 +17,7 @@ extension ContainerEngine {
         let known = databaseHistory.predecessors(of: run, stackServices: rules.stackServices)
         let moved = rules.renamedData.flatMap { movedRun(of: $0, before: run) }
         for previous in [moved].compactMap(\.self) + known {
-            if previous.slot == run.slot, !run.differs(from: previous) { return }
+            if previous.slot == run.slot, undecided != nil || !run.differs(from: previous) { break }
             var changes: [DirectoryChange] = []
             for old in previous.directories {
                 if let change = await change(from: old, of: previous, to: run, server) { changes.append(change) }
@@ -38,7 +38,11 @@ extension ContainerEngine {
         let directory = DatabaseDirectory(
             source: use.source, target: use.target, rest: run.directories.first { $0.target == use.target }?.rest ?? [],
             isAnonymous: volumes.volume(use.source)?.isAnonymous == true)
+        let own = databaseHistory.last(like: run)
+        guard own?.renamedSlot != use.slot else { return nil }
         var previous = run
+        // After a rollback, the slot has its files from before the rename.
+        previous.left = own?.directories ?? []
         previous.slot = use.slot
         previous.service = String(use.slot.cut(byte: ".").before)
         previous.directories = [directory]

@@ -140,11 +140,11 @@ package struct ServiceGroups: Sendable {
     /// Only nodes know of anonymous volumes, which an image may declare.
     private static func hasAnonymousVolume(_ task: ClusterTask, _ snapshot: Snapshot) -> Bool {
         guard task.jobIteration == nil, task.slot != nil, snapshot.count(ClusterVolume.self) > 0 else { return false }
+        let hasBinding = !snapshot.volumes(boundTo: task.slotName).isEmpty
+        guard hasBinding || !snapshot.volumes(ownedBy: task.slotName).isEmpty else { return false }
         // The only replica may be in any slot, if the service had more before.
         let isBound = snapshot.read(Service.self, task.serviceID) { $0.spec.isBoundByAnonymousVolumes } == true
-        guard isBound || task.slot == 1 || task.passesAnonymousVolumes else { return false }
-        return !snapshot.volumes(boundTo: task.slotName).isEmpty
-            || isBound && !snapshot.volumes(ownedBy: task.slotName).isEmpty
+        return isBound || hasBinding && (task.slot == 1 || task.passesAnonymousVolumes)
     }
 
     /// Whether a service that runs beside this one mounts a local volume.

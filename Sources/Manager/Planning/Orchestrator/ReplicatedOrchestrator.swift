@@ -25,7 +25,9 @@ enum ReplicatedOrchestrator {
             let keys = Set(canaries.map(\.key))
             let others = slots.filter { !keys.contains($0.key) }
             // Slots with data go from the highest number down, so that slot 1 of a later deployment finds the data that was in use.
-            let hasData = !service.spec.leavesDataBehind && others.contains { $0.newest?.spec.hasLocalVolume == true }
+            let hasData =
+                !service.spec.leavesDataBehind
+                && (others.contains { $0.newest?.spec.hasLocalVolume == true } || service.spec.isDurableDatabase)
             let ranked = hasData ? others : rank(others, draft.snapshot)
             // The slot of a former single replica stays, because its anonymous volumes would be lost.
             let volumes = service.spec.leavesDataBehind ? [] : draft.snapshot.anonymousVolumes(binding: service)
@@ -50,6 +52,10 @@ enum ReplicatedOrchestrator {
             missing -= 1
         }
         var number = service.spec.replicas == 1 ? draft.snapshot.firstSlot(of: service) : 1
+        // New servers get higher numbers than the one that has the data, so scaling down removes them first.
+        if service.spec.replicas != 1, service.spec.isBoundByAnonymousVolumes {
+            number = draft.snapshot.firstBoundSlot(of: service)
+        }
         while missing > 0 {
             if !known.contains(number) {
                 let model = former.model(after: nil, draft)

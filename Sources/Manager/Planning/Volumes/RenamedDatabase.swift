@@ -5,6 +5,7 @@ import Store
 /// The data of a database that has left its stack, for a new one that may be the same under another name. Pure.
 ///
 /// The new task goes to the node of that data, which compares the two and asks the user. If it cannot run there, it waits.
+/// A rollback across such a rename is the same case, except that the slot has its older files.
 struct RenamedDatabase {
     let record: ClusterVolume
     /// The mount through which the previous service has used the data.
@@ -12,24 +13,28 @@ struct RenamedDatabase {
     private let service: Service
     /// The new place, as `volume replace` names it.
     private let next: String
+    /// Whether the slot has run before the rename.
+    private var hasOlderFiles = false
 
-    /// Nil if the slot has run before, has data of its own, or if a user has chosen to start it empty.
+    /// Nil if the slot has current data of its own, or if a user has chosen to start without the other data.
     init?(for task: ClusterTask, of service: Service, _ snapshot: Snapshot) {
-        guard let stack = service.spec.stack, let number = task.slot, !service.spec.isJob,
+        guard let stack = service.spec.stack, task.slot != nil || task.spec.hasLocalVolume, !service.spec.isJob,
             !service.spec.isOneTimeCommand, !service.spec.leavesDataBehind
         else { return nil }
         let slot = task.slotName
-        let isSettled = snapshot.volumes(boundTo: slot).contains {
-            $0.state == .requested || $0.uses?.contains { $0.slot == slot } == true
+        let bound = snapshot.volumes(boundTo: slot)
+        guard !bound.contains(where: { $0.state == .requested }), DatabaseSuccession.isDatabase(service.spec) else {
+            return nil
         }
-        guard !isSettled, DatabaseSuccession.isDatabase(service.spec) else { return nil }
+        let used = bound.filter { $0.uses?.contains { $0.slot == slot } == true }
         let program = ServiceProgram(service.spec)
         let mounts = (task.spec.containerSpec?.mounts ?? []).filter { program.keepsDatabase(at: $0.target) }
         let targets = mounts.map(\.target)
         let places = task.dataMounts(nodeID: "", nil).filter { targets.contains($0.mount.target) }
         let own = places.flatMap { snapshot.volumes(named: $0.name) }
         // A share or a plugin may have the files already.
-        guard !mounts.contains(where: { $0.mounting != nil }), !own.contains(where: \.hasData),
+        guard !mounts.contains(where: { $0.mounting != nil }), !used.isEmpty || !own.contains(where: \.hasData),
+            task.slot != nil || !places.isEmpty,
             !DatabaseSuccession.isRollingBackByRule(service, snapshot)
         else { return nil }
         let present = (DatabaseSuccession.stackServices(of: service, snapshot) ?? []).map { $0.lowercased() }
@@ -41,15 +46,28 @@ struct RenamedDatabase {
                 && record.uses?.allSatisfy { !present.contains(String($0.slot.cut(byte: ".").before)) } == true
                 && service.volumeLimit?.team.mayMount(record.volume) ?? true
         }
-        let candidates = left.compactMap { record -> RenamedDatabase? in
+        var candidates = left.compactMap { record -> RenamedDatabase? in
             let use = record.uses?.first { use in
                 record.isUsed(by: use, in: stack, snapshot) && isDataPath(use.target)
-                    && (service.spec.hasOneSlot || use.slot.hasSuffix(".\(number)"))
+                    && (service.spec.hasOneSlot || task.slot.map { use.slot.hasSuffix(".\($0)") } ?? true)
             }
             return use.map { RenamedDatabase(record, $0, service, next: places.first?.source ?? slot) }
         }
         let names = places.map(\.source) + [slot]
-        if let chosen = candidates.first(where: { names.contains($0.record.lastReplacement?.next ?? "") }) {
+        if task.slot == nil {
+            // On the other nodes that a global service fits, its own tasks are asked about the data.
+            let here = candidates.filter { $0.record.nodeID == task.nodeID }
+            candidates = here.isEmpty ? candidates.filter { !$0.fitsNode(snapshot) } : here
+        }
+        if !used.isEmpty {
+            guard
+                let newer = candidates.first(where: { other in
+                    used.contains { other.hasSucceeded($0, of: task, named: names, snapshot) }
+                })
+            else { return nil }
+            self = newer
+            hasOlderFiles = true
+        } else if let chosen = candidates.first(where: { names.contains($0.record.lastReplacement?.next ?? "") }) {
             guard chosen.record.lastReplacement?.copies == true else { return nil }
             self = chosen
         } else {
@@ -66,11 +84,29 @@ struct RenamedDatabase {
         self.next = next
     }
 
+    /// Whether this data has replaced a volume of the slot, which has neither run nor been restored since.
+    private func hasSucceeded(_ older: ClusterVolume, of task: ClusterTask, named names: [String], _ snapshot: Snapshot)
+        -> Bool
+    {
+        guard older.createdAt < record.createdAt,
+            (older.lastRestore?.replacedAt ?? .zero) < record.createdAt,
+            !task.hasRun(since: record.createdAt, on: older.nodeID, snapshot)
+        else { return false }
+        // The choice to go back removes the one that was made for the rename.
+        if let back = record.lastReplacement, (names + [older.volume.shortName]).contains(back.next) {
+            return back.copies
+        }
+        return [use.source, use.slot, record.volume.shortName].contains(older.lastReplacement?.next ?? "")
+    }
+
+    private func fitsNode(_ snapshot: Snapshot) -> Bool {
+        snapshot.read(Node.self, record.nodeID) { service.fits(on: $0) } == true
+    }
+
     /// Several databases may be renamed at once. Their constraints and names tell them apart.
     private func rank(_ snapshot: Snapshot) -> (Int, Int, Timestamp) {
-        let fits = snapshot.read(Node.self, record.nodeID) { service.fits(on: $0) } == true
         let likeness = zip(use.slot.utf8, (service.name ?? "").lowercased().utf8).prefix { $0 == $1 }.count
-        return (fits ? 1 : 0, likeness, record.createdAt)
+        return (fitsNode(snapshot) ? 1 : 0, likeness, record.createdAt)
     }
 
     /// True for Redis and Valkey without an append-only file. They only prefer the node, and never wait for it.
@@ -95,6 +131,14 @@ struct RenamedDatabase {
         return "The service does not fit that node. To take the data along, run 'clusterctl volume move \(name) NODE'"
     }
 
+    /// The message for the task of a global service that would start empty, while the data is on a node without such a task.
+    static func wait(ofGlobal task: ClusterTask, _ snapshot: Snapshot) -> TaskNote? {
+        guard task.slot == nil, task.mainTask == nil, let service = snapshot.get(Service.self, task.serviceID),
+            let renamed = RenamedDatabase(for: task, of: service, snapshot), renamed.record.nodeID != task.nodeID
+        else { return nil }
+        return renamed.wait(at: .anywhere, snapshot)
+    }
+
     /// The message of a task that has to wait for a user; nil if it goes to the node of the data.
     func wait(at home: VolumeHome, _ snapshot: Snapshot) -> TaskNote? {
         let name = record.volume.shortName
@@ -111,8 +155,19 @@ struct RenamedDatabase {
         }
         return TaskNote(
             "\(VolumeWait.prefix)\(name) on node \(record.hostname): it has the data of \(use.slot), which is no longer in the "
-                + "stack. \(reason). To start empty, run 'clusterctl volume replace --empty \(words.joined(separator: " "))'",
+                + "stack. \(reason). To start \(hasOlderFiles ? "on the older files" : "empty"), run "
+                + "'clusterctl volume replace --empty \(words.joined(separator: " "))'",
             .volumeNeedsPerson)
+    }
+}
+
+extension ClusterTask {
+    /// Whether a task of its slot runs on the node, or has been started there since that time.
+    fileprivate func hasRun(since time: Timestamp, on node: String, _ snapshot: Snapshot) -> Bool {
+        snapshot.taskSet(ofService: serviceID).contains {
+            $0.slot == slot && $0.nodeID == node && $0.hasHadProcess
+                && ($0.status.state.isOnNode || $0.createdAt >= time)
+        }
     }
 }
 

@@ -5,10 +5,11 @@ extension ServiceSpec {
     /// Whether its tasks start elsewhere, with empty volumes, when their node cannot run them.
     package var leavesDataBehind: Bool { labels?[PlacementLabels.lostNode] == "replace" }
 
-    /// Whether anonymous volumes keep its task on its node. A service that can run twice is taken to keep no state in them.
-    /// A database never runs twice: its node stops the old server first.
+    /// Whether anonymous volumes keep its tasks on their nodes. A service that can run twice is taken to keep no state in them,
+    /// unless it is a database.
     package var isBoundByAnonymousVolumes: Bool {
-        replicas == 1 && !isJob && !isOneTimeCommand && (!asksForOverlap || exclusiveVolume != nil || isDurableDatabase)
+        guard let replicas, replicas > 0, !isJob, !isOneTimeCommand else { return false }
+        return replicas == 1 && (!asksForOverlap || exclusiveVolume != nil) || isDurableDatabase
     }
 
     /// Whether it is a database other than Redis and Valkey, which mostly serve as caches.

@@ -35,6 +35,11 @@ extension Snapshot {
         guard let replicas = service.spec.replicas else { return 1 }
         let used = taskSet(ofService: service.id).filter { $0.desiredState != .remove }.compactMap(\.slot)
         guard used.isEmpty, replicas <= 1 else { return used.min() ?? 1 }
+        return firstBoundSlot(of: service)
+    }
+
+    /// The lowest slot that is bound to anonymous volumes, or 1.
+    func firstBoundSlot(of service: Service) -> Int {
         let bound = anonymousVolumes(binding: service).compactMap { record -> Int? in
             record.volume.owner?.split(byte: ".").last.flatMap { Int32($0) }.map { Int($0) }
         }

@@ -12,14 +12,14 @@ package enum VolumeBinder {
 
     static func plan(_ serviceID: String, _ draft: inout Draft) {
         guard let service = draft.snapshot.get(Service.self, serviceID), service.spec.group == nil else { return }
-        let mayHaveVolumes =
-            service.spec.isBoundByAnonymousVolumes || draft.groups.membersHaveLocalVolumes(serviceID, draft.snapshot)
+        let isBoundByAnonymous = service.spec.isBoundByAnonymousVolumes
+        let mayHaveVolumes = isBoundByAnonymous || draft.groups.membersHaveLocalVolumes(serviceID, draft.snapshot)
         var tasks = draft.tasks(of: serviceID) { task in
             task.desiredState <= .running
                 && (mayHaveVolumes || task.boundVolumes != nil || task.spec.hasLocalVolume || task.mayHaveFolder)
                 && task.mayUseVolumes
         }
-        if service.spec.isBoundByAnonymousVolumes {
+        if isBoundByAnonymous, service.spec.replicas == 1 {
             // Scaling down keeps the slot that is bound already, so the others must not be bound just before it removes them.
             let owners = draft.snapshot.anonymousVolumes(binding: service).compactMap(\.volume.owner)
             let isOwnerActive = draft.snapshot.taskSet(ofService: serviceID).contains {
@@ -30,7 +30,7 @@ package enum VolumeBinder {
         var homes: [Int?: String] = [:]
         // The youngest task of a slot decides on its node.
         let keepsAnonymous =
-            draft.folders != .ignored && service.spec.stack == nil && service.spec.isBoundByAnonymousVolumes
+            draft.folders != .ignored && service.spec.stack == nil && isBoundByAnonymous
             && !service.spec.leavesDataBehind
         for var task in tasks.sorted(by: { ($0.createdAt, $0.id) > ($1.createdAt, $1.id) }) {
             guard let node = task.nodeID.flatMap({ draft.snapshot.get(Node.self, $0) }), !node.status.hasLeft else {
@@ -42,12 +42,13 @@ package enum VolumeBinder {
                 bind(task, on: node, as: task.status.state >= .starting ? .present : .expected, &draft)
                 if task.status.state == .running { noteUses(of: task, on: node, &draft) }
             }
+            if task.slot == nil, task.status.state == .running { noteUses(ofGlobal: task, on: node, &draft) }
             mark(task, on: node, &draft)
         }
-        if service.spec.isBoundByAnonymousVolumes, !tasks.isEmpty { unbindFormerSlots(of: service, &draft) }
+        if isBoundByAnonymous, !tasks.isEmpty { unbindFormerSlots(of: service, &draft) }
     }
 
-    /// Leaves only the slot of a single replica bound to anonymous volumes, so that `firstSlot` finds it when its tasks are gone.
+    /// Leaves only the slots in use bound to anonymous volumes, so that `firstBoundSlot` finds them when their tasks are gone.
     private static func unbindFormerSlots(of service: Service, _ draft: inout Draft) {
         for record in draft.snapshot.anonymousVolumes(binding: service) {
             guard let slot = record.volume.owner,
@@ -117,6 +118,25 @@ package enum VolumeBinder {
             let uses = (others + own).sorted { ($0.slot, $0.target) < ($1.slot, $1.target) }
             record.uses = uses.isEmpty ? nil : uses
             record.replacements?.removeAll { choice in !uses.contains { Files.isWithin(choice.former, $0.source) } }
+            draft.put(volume: record)
+        }
+    }
+
+    /// Notes where the task of a global database has its data, for `RenamedDatabase`. It has no slot that could be bound.
+    private static func noteUses(ofGlobal task: ClusterTask, on node: Node, _ draft: inout Draft) {
+        guard draft.folders != .ignored, task.jobIteration == nil, task.labels?[StackLabel.name] != nil else { return }
+        let places = task.dataMounts(nodeID: node.id, node.description).filter {
+            $0.mount.readOnly != true && task.keepsDatabase(at: $0.mount.target)
+        }
+        guard !places.isEmpty else { return }
+        for var record in draft.snapshot.volumes(onNode: node.id) where record.slots.isEmpty {
+            let own = places.filter { $0.name == record.volume.name }.map {
+                ClusterVolume.Use(of: $0.source, at: $0.mount.target, by: task)
+            }
+            guard !own.isEmpty || record.uses?.contains(where: { $0.slot == task.slotName }) == true else { continue }
+            let others = (record.uses ?? []).filter { $0.slot != task.slotName }
+            let uses = (others + own).sorted { ($0.slot, $0.target) < ($1.slot, $1.target) }
+            record.uses = uses.isEmpty ? nil : uses
             draft.put(volume: record)
         }
     }

@@ -64,6 +64,7 @@ struct VolumePlacement {
         if let (path, hostname) = survey?.awaited {
             return group.hold(TaskNote("asking \(hostname) whether it has \(path)", .awaitsFolderReport))
         }
+        if let note = RenamedDatabase.wait(ofGlobal: group.tasks[0], snapshot) { return group.hold(note) }
         guard group.tasks[0].nodeID == nil, let volumes = context.volumes(of: group.tasks[0]) else { return }
         let home = VolumeHome(volumes, snapshot)
         let operation = operations.first { operation in

@@ -86,6 +86,83 @@ struct DatabaseSuccessionTests {
         #expect(test.world.running("db").contains { $0.slot == 1 && $0.nodeID != home } == !waits)
     }
 
+    /// The service `db` has three replicas, each with an anonymous volume.
+    private func worldWithReplicas(of image: String) throws -> World {
+        var world = try FolderWorld().world
+        try world.add("db", replicas: 3, labels: [StackLabel.name: "shop"]) {
+            $0.taskTemplate.containerSpec = ContainerSpec(image: image)
+        }
+        try world.settle()
+        for task in world.running("db") {
+            var volume = NodeVolume(name: "anonymous\(task.slot ?? 0)", owner: task.slotName)
+            volume.target = "/var/lib/postgresql/data"
+            try world.report([volume], from: try #require(task.nodeID))
+            try world.settle()
+        }
+        return world
+    }
+
+    @Test(arguments: [("postgres:17", true), ("redis:7", false)])
+    func anonymousVolumesKeepEachReplicaOfADatabaseOnItsNode(image: String, waits: Bool) throws {
+        var world = try worldWithReplicas(of: image)
+        let home = try #require(world.running("db").first { $0.slot == 2 }?.nodeID)
+        try world.set(home, .drain)
+        try world.settle()
+        #expect(world.running("db").contains { $0.slot == 2 && $0.nodeID != home } == !waits)
+    }
+
+    @Test func scalingADatabaseDownRemovesItsHighestSlots() throws {
+        var world = try worldWithReplicas(of: "postgres:17")
+        try world.updateService("db") { $0.mode = .replicated(1) }
+        try world.settle()
+        #expect(world.running("db").map(\.slot) == [1])
+        #expect(world.snapshot.all(ClusterVolume.self).flatMap(\.slots) == ["db.1"])
+    }
+
+    @Test(arguments: [false, true]) func rollbackAcrossARenameWaitsIfTheDataIsOnAnotherNode(copies: Bool) throws {
+        var test = try worldWithoutDatabase()
+        try choose("shop_db", "shop_database", copies: false, &test)
+        test.world.elapsed += .seconds(60)
+        try add("shop_database", on: "node3", to: &test)
+        try test.world.remove("shop_database")
+        try test.settle()
+        try add("shop_db", to: &test)
+        let wait = try #require(test.world.waits("shop_db").first)
+        #expect(wait.contains("'clusterctl volume move shop_database node2'"))
+        #expect(wait.hasSuffix("on the older files, run 'clusterctl volume replace --empty shop_database shop_db'"))
+        #expect(test.world.nodes("shop_db").isEmpty)
+        // A copy needs both volumes on one node.
+        try choose("shop_database", "shop_db", copies: copies, &test)
+        try test.settle()
+        #expect(test.world.nodes("shop_db") == (copies ? [] : ["node2"]))
+    }
+
+    @Test(arguments: ["node1", "node2"]) func renamedGlobalDatabaseWaitsUnlessItRunsOnTheNodeOfItsData(node: String)
+        throws
+    {
+        var test = try FolderWorld()
+        func addGlobal(_ name: String, on node: String) throws {
+            let placement = Placement(constraints: ["node.hostname==\(node)"])
+            try test.world.add(name, labels: [StackLabel.name: "shop"], placement: placement) {
+                $0.mode = .global
+                $0.taskTemplate.containerSpec = ContainerSpec(image: "postgres:17")
+                $0.taskTemplate.containerSpec?.mounts = FolderWorld.mounts(["\(name):/var/lib/postgresql/data"])
+            }
+            try test.settle()
+        }
+        test.disks["node2"]?["shop_db"] = .init()
+        try test.settle()
+        try addGlobal("shop_db", on: "node2")
+        try test.world.remove("shop_db")
+        try addGlobal("shop_database", on: node)
+        #expect(
+            test.world.running("shop_database").map(\.data?.renamedData?.source) == (node == "node2" ? ["shop_db"] : [])
+        )
+        try choose("shop_db", "shop_database", copies: false, &test)
+        try test.settle()
+        #expect(test.world.running("shop_database").map(\.nodeID) == [node])
+    }
+
     @Test func databaseOfAnotherStackIsNoPredecessor() throws {
         var test = try FolderWorld()
         for name in ["db", "database"] { try add(name, to: &test) }

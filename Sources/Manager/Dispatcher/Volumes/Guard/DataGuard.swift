@@ -98,7 +98,7 @@ package struct DataGuard {
             ]
         }
         guard former.isBoundByAnonymousVolumes, !spec.isBoundByAnonymousVolumes, spec.replicas != 0,
-            !spec.leavesDataBehind, !spec.isDurableDatabase,
+            !spec.leavesDataBehind,
             let record = bound.first(where: { $0.volume.owner == slot })
         else { return [] }
         return [
