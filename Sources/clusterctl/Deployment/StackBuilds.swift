@@ -108,12 +108,14 @@ enum StackBuilds {
     }
 
     /// Whether the node has the image, or the stack runs one that another node has built. An image of the same name that only
-    /// others use does not count.
+    /// others use does not count. Neither does a build that was taken back, if a new service would get it.
     private static func exists(
         _ build: StackBuild, of stack: Stack, _ state: StackState, _ session: Session
     ) async throws -> Bool {
+        let (name, present) = (PinnedImage(build.image).familiarName, state.services.byName)
+        let isForNewService = stack.services.contains { present[$0.name] == nil && $0.spec.namesImage(among: [name]) }
+        if isForNewService, state.releases?.hasWithdrawnBuild(of: name) == true { return false }
         if try await identity(of: build.image, session) != nil { return true }
-        let name = PinnedImage(build.image).familiarName
         let running = state.services(of: stack.name).map(\.spec.pinnedImage).filter { $0.familiarName == name }
         guard !running.isEmpty else { return false }
         return try await (clusterImages(named: name, session) ?? []).contains { image in

@@ -163,7 +163,7 @@ struct StackDeployment {
         var (defined, layers) = try await withLoginsAndFiles(session)
         // Problems with the cluster are told before anything is built.
         let first = try await session.engine.continuation(of: defined)
-        session.console.warn(of: first.notes + first.hazards + first.release.stack.omissionWarnings)
+        session.console.warn(of: first.notes + first.hazards)
         var release = first.release
         let asked = await askingRegistries(first, session)
         var check = try await StackCheck.passed(by: release, session.engine) { state in
@@ -225,8 +225,18 @@ struct StackDeployment {
             }
             return nil
         }
-        return try await session.engine.fetch(
-            ReleaseProgress.self, EngineClient.releases(of: stack.name), method: .post, json: release)
+        do {
+            return try await session.engine.fetch(
+                ReleaseProgress.self, EngineClient.releases(of: stack.name), method: .post, json: release)
+        } catch let error as EngineError where error.status == 412 {
+            // The result of an edit decides which override the caller's next attempt has.
+            if let newest = try? await session.engine.releases(of: stack.name).last, newest.isUnderWay,
+                (try? await session.engine.spec(of: newest))?.keepsChanges == true
+            {
+                try await session.awaitReleases(of: stack.name, arguments)
+            }
+            throw error
+        }
     }
 
     /// Does the work of the leader, for managers before version 0.3.0.

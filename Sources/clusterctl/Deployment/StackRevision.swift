@@ -34,10 +34,7 @@ struct StackRevision {
                 try await deployment.plan(in: session)
                 return
             }
-            // Another step has come between, and may still fail.
-            if try await session.engine.releases(of: stack).last?.isUnderWay == true {
-                throw EngineError.overtaken(in: stack)
-            }
+            try await session.requireSettled(stack, since: releases)
             try await deployment.run(in: session)
         }
     }
@@ -65,6 +62,22 @@ extension Session {
         try await engine.awaitReleases(of: stack, within: limit, on: SystemTime()) { line in
             if !arguments.flag("quiet") { console.line(line) }
         }
+    }
+
+    /// Prints `halfDeployedNote`, if the caller may read the stack's releases.
+    func warnIfHalfDeployed(_ stack: String?) async {
+        guard let stack, let note = try? await engine.releases(of: stack).halfDeployedNote else { return }
+        console.warn(of: [note])
+    }
+
+    /// Makes sure that no release was under way while a step read the stack.
+    ///
+    /// - Parameter releases: from before the step has read anything else.
+    /// - Throws: `EngineError` 412.
+    func requireSettled(_ stack: String, since releases: [StackRelease]) async throws {
+        guard releases.last?.isUnderWay != true,
+            try await engine.releases(of: stack).last?.number == releases.last?.number
+        else { throw EngineError.overtaken(in: stack) }
     }
 }
 

@@ -57,6 +57,18 @@ import Testing
         #expect(found.map { $0.change.hasPrefix(start) } == (start.isEmpty ? [] : [true]))
     }
 
+    @Test func anUpgradeNamesTheBuildsAndVariablesThatItLeavesOut() throws {
+        var release = ReleaseSpec(try stack("services: {app: {image: a}, other: {image: b}}"), prunes: false)
+        release.spared = ["shop_other"]
+        let found = StackUpgrade(release, builds: ["shop_app": "1", "shop_other": "2"]).omissions(pendingVariables: [
+            "A"
+        ])
+        #expect(
+            found.map { $0.change.prefix { $0 != "," } } == [
+                "the newer build for shop_other", "the change of the variable A",
+            ])
+    }
+
     @Test func theRecordsOfRunningServicesAreKept() throws {
         let text = "services: {app: {image: a}, other: {image: b}}"
         var running = try stack(text).services.map(\.spec)

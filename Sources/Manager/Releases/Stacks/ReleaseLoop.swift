@@ -105,6 +105,7 @@ struct ReleaseLoop: Sendable {
         // A service that had rolled itself back is already as a rollback wants it.
         watch.isRollback = release.origin != release.number
         watch.release = release.number
+        watch.mustComplete = spec.mustComplete
         watch.tolerates = { service, failure in
             guard spec.toleratesFailure(of: service) else { return false }
             report(.init("an optional service has failed: \(failure.message.lines.first ?? "")", isWarning: true))

@@ -118,6 +118,7 @@ struct ReleaseRoutes: Sendable {
         var spec = try await request.decode(ReleaseSpec.self, upTo: ReleaseSpec.Limits.requestBytes)
         spec.automatic = nil
         spec.keptSource = nil
+        spec.restored = nil
         if spec.compose != nil, let logins = try? await writer.engine.settings(of: stack).stack.logins {
             spec.use(logins: logins)
         }

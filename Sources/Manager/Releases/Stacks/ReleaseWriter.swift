@@ -130,7 +130,7 @@ struct ReleaseWriter: Sendable {
     /// Adds what the release in force has and clients cannot send. Earlier clients do not keep protections themselves.
     private func continueBasis(in spec: inout ReleaseSpec) throws {
         let snapshot = api.snapshot
-        spec.restored = restores ? [] : nil
+        spec.restored = restores ? spec.restored ?? [] : nil
         spec.replacedSpecs = nil
         spec.incomplete = nil
         guard let basis = try snapshot.basis(of: stack) else { return }
@@ -188,6 +188,10 @@ struct ReleaseWriter: Sendable {
             throw Refusal(
                 .invalid,
                 "the stack \(stack) has an override, which this version of clusterctl would drop. Upgrade clusterctl")
+        }
+        if !isRollback, try snapshot.isEditingOverride(of: stack) {
+            throw HTTPError(
+                HTTPStatus(412), "an edit of the stack \(stack) is being rolled out. Try again after its end")
         }
         // The variables of a removed stack go with its volumes, which may happen while its files are read again.
         let variables = snapshot.get(StackSettings.self, stack)?.variables ?? [:]

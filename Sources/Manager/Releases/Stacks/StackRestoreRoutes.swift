@@ -67,7 +67,13 @@ struct StackRestoreRoutes {
         let services = saved.services(of: stack)
         var state = StackState(services: services, networks: networks)
         state.tasks = services.flatMap { saved.tasks(ofService: $0.id) }
-        var spec = try ReleaseSpec(asRunning: stack, after: try saved.basis(of: stack), takesAll: true, in: state)
+        let basis = try saved.basis(of: stack)
+        var spec = try ReleaseSpec(asRunning: stack, after: basis, takesAll: true, in: state)
+        // The saved data may have been migrated by a later definition, so the one in force must not run on it.
+        let held = (basis.map(OneTimeServices(among: services, tasks: state.tasks).withheld) ?? [])
+            .union(services.filter { $0.isRestored == true }.compactMap(\.name))
+        for name in held where !writer.restores { spec.images[name] = nil }
+        spec.restored = held.filter { spec.images[$0] != nil }.sorted()
         spec.stack.define(networks: networks, files: [.secret: secrets.map(\.spec), .config: configs.map(\.spec)])
         // Services without an image did not exist, or are one-time services of which no definition has worked.
         let images = spec.images

@@ -51,10 +51,20 @@ extension Snapshot {
                 + "'\(rollback.dataRollbackCommand)', or accept the data with 'clusterctl stack start \(stack)'")
     }
 
-    /// The override of a stack. That of a release which has failed does not count.
+    /// The override of a stack. That of a failed release does not count, nor that of an edit that may still fail.
     func override(of stack: String) throws -> StackOverride? {
-        let releases = releases(of: stack)
+        var releases = releases(of: stack)
+        if releases.count > 1, let newest = releases.last, newest.isUnderWay, try spec(of: newest).keepsChanges == true
+        {
+            releases.removeLast()
+        }
         return try (releases.current ?? releases.last).flatMap { try spec(of: $0).override }
+    }
+
+    /// Whether an edit of the override is under way. A release that replaced it would drop it.
+    func isEditingOverride(of stack: String) throws -> Bool {
+        guard let newest = releases(of: stack).last, newest.isUnderWay else { return false }
+        return try spec(of: newest).override?.revision ?? 0 > override(of: stack)?.revision ?? 0
     }
 }
 

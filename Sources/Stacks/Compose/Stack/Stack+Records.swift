@@ -9,12 +9,17 @@ extension Stack {
     public mutating func keepRecords(of running: [ServiceSpec]) {
         for index in services.indices {
             guard let spec = running.first(where: { $0.name == services[index].name }) else { continue }
-            let images = [spec, services[index].spec].map { PinnedImage($0.taskTemplate.containerSpec?.image ?? "") }
-            if images[0].familiarName == images[1].familiarName {
-                services[index].spec.labels?[Self.sourcesLabel] = spec.labels?[Self.sourcesLabel]
-            }
-            let renewal = spec.taskTemplate.containerSpec?.labels?[ContainerSpec.renewalLabel]
-            services[index].spec.taskTemplate.containerSpec?.labels?[ContainerSpec.renewalLabel] = renewal
+            services[index].spec.keepRecords(of: spec)
         }
+    }
+}
+
+extension ServiceSpec {
+    /// Replaces its records by those of another spec. The record of the sources holds only for the same image.
+    public mutating func keepRecords(of other: ServiceSpec?) {
+        let images = [self, other].map { PinnedImage($0?.taskTemplate.containerSpec?.image ?? "").familiarName }
+        labels?[Stack.sourcesLabel] = images[0] == images[1] ? other?.labels?[Stack.sourcesLabel] : nil
+        let renewal = other?.taskTemplate.containerSpec?.labels?[ContainerSpec.renewalLabel]
+        taskTemplate.containerSpec?.labels?[ContainerSpec.renewalLabel] = renewal
     }
 }

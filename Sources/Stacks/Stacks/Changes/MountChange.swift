@@ -13,10 +13,17 @@ struct MountChange {
 
     /// Nil if `later` can wait for its turn.
     ///
-    /// - Parameter current: the settings that the service of `later` has now.
-    init?(of later: StackChanges.ServiceChange, from current: ServiceSpec, before first: StackChanges.ServiceChange) {
+    /// - Parameters:
+    ///   - current: the settings that the service of `later` has now.
+    ///   - isMigration: whether others await it as completed.
+    init?(
+        of later: StackChanges.ServiceChange, from current: ServiceSpec, before first: StackChanges.ServiceChange,
+        isMigration: Bool = false
+    ) {
         // An update would run these again.
-        guard !current.isJob || current.waitsForTrigger, current.group?.role != .before else { return nil }
+        guard !current.isJob || current.waitsForTrigger, current.group?.role != .before,
+            later.existing?.hasEnded != true
+        else { return nil }
         let changing = Set(Self.places(of: first.spec)).symmetricDifference(Self.places(of: first.existing?.spec))
         var spec = current
         var sources: [String] = []
@@ -34,6 +41,8 @@ struct MountChange {
         guard !sources.isEmpty else { return nil }
         // The new place may be empty, and the previous version of a program must not initialize it.
         if later.spec.pinnedImage.familiarName != current.pinnedImage.familiarName { spec.isStopped = true }
+        // A one-time service that still runs must not begin again with its previous definition.
+        if isMigration || current.isNeverRestarted && !current.isJob { spec.isStopped = true }
         self.spec = spec
         self.sources = sources
     }

@@ -19,7 +19,7 @@ extension EngineClient {
             guard clock.monotonic < deadline else {
                 throw Failure(
                     "release \(release.number) of \(stack) is still being rolled out, so nothing was changed",
-                    hint: "Wait for it, or replace it with a deployment or 'clusterctl stack rollback \(stack)'.")
+                    hint: "Wait for it, or take it back with 'clusterctl stack rollback \(stack)'.")
             }
             if reported != release.number { report("waiting for the end of release \(release.number) of \(stack)") }
             reported = release.number

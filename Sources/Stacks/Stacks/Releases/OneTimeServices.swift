@@ -13,6 +13,7 @@ import Platform
 /// | edit, variable, upgrade | runs if the step changes it, unless it is `withheld` |
 /// | restart | runs if it is named, unless it is `withheld` |
 /// | rollback | gets its earlier definition, and does not run (`Service.isRestored`) |
+/// | restore from a backup | runs, unless it was `withheld` or restored. It then returns as in a rollback |
 package struct OneTimeServices {
     private let present: [String: Service]
     /// By the IDs of the services, the oldest first.
@@ -26,11 +27,12 @@ package struct OneTimeServices {
 
     /// The names of the one-time services of a release: jobs, services that others await as completed, and those that have completed.
     package func names(in spec: ReleaseSpec, of release: StackRelease) -> Set<String> {
-        let awaited = Set(spec.stack.services.flatMap { $0.dependencies.filter { $0.value == .completed }.keys })
+        let awaited = spec.awaitedAsCompleted
         let end = release.endedAt ?? release.updatedAt
         let services = spec.stack.services.filter { service in
             service.spec.isStartedByDeployment
-                && (service.spec.isJob || awaited.contains(service.key) || spec.restored?.contains(service.name) == true
+                && (service.spec.isJob || awaited.contains(service.name)
+                    || spec.restored?.contains(service.name) == true
                     || service.spec.mayStayComplete && hasCompleted(service.name, asOf: end))
         }
         return Set(services.map(\.name))
@@ -74,6 +76,17 @@ package struct OneTimeServices {
         // The history of tasks is shorter than that of releases.
         return (attempts.last { $0.createdAt <= time } ?? attempts.first)?.hasDoneItsWork == true
     }
+}
+
+extension ReleaseSpec {
+    /// The names of the services that a deployment starts, and that others await as completed.
+    var awaitedAsCompleted: Set<String> {
+        let keys = Set(stack.services.flatMap { $0.dependencies.filter { $0.value == .completed }.keys })
+        return Set(stack.services.filter { keys.contains($0.key) && $0.spec.isStartedByDeployment }.map(\.name))
+    }
+
+    /// The names of the services that must complete before the release is done, even if no dependent changes.
+    package var mustComplete: Set<String> { awaitedAsCompleted.subtracting(spared).subtracting(restored ?? []) }
 }
 
 extension EngineClient {
@@ -130,6 +143,13 @@ extension Service {
         return serviceStatus?.runningTasks == 0 && isLimited && spec.isStartedByDeployment && isRestored != true
     }
 
+    /// Whether it has done its work or given up, so that any change of its tasks' settings would run it again.
+    var hasEnded: Bool {
+        let isComplete =
+            spec.mayStayComplete && serviceStatus.map { $0.runningTasks == 0 && $0.completedTasks > 0 } == true
+        return isComplete || mayHaveGivenUp || isRestored == true
+    }
+
     /// Whether its update or rollback is paused because tasks have failed.
     package var hasFailedUpdate: Bool { isPaused && updateStatus?.awaitsPromotion != true }
 }
@@ -141,5 +161,5 @@ extension ServiceSpec {
     /// Members of a group run whenever the tasks of their main service start.
     fileprivate var isStartedByDeployment: Bool { group == nil && !waitsForTrigger }
 
-    fileprivate var isNeverRestarted: Bool { taskTemplate.restartPolicy?.condition == RestartPolicy.Condition.none }
+    var isNeverRestarted: Bool { taskTemplate.restartPolicy?.condition == RestartPolicy.Condition.none }
 }

@@ -17,17 +17,19 @@ extension ReleaseSpec {
         spared = known.keys.filter { present[$0] == nil }
         let adopted = Set(basis.spec.stack.services.filter(\.isAdopted).map(\.name))
         spared += present.keys.filter { new[$0] == nil && (known[$0] == nil || adopted.contains($0)) }
-        for service in stack.services {
+        for (index, service) in stack.services.enumerated() {
             let name = service.name
             guard let before = known[name] else { continue }
-            let isNamed = try !SpecDifference.list(before, service.spec).isEmpty
+            let isNamed = try service.spec.differs(from: before, besidesRecordsOf: present[name]?.spec)
             guard let running = present[name] else {
                 if isNamed, isEdit { omit("the change of \(name), which does not exist", basis) }
                 continue
             }
             guard !withheld.contains(name) else {
                 // An upgrade deploys the source, and so writes the service as that defines it.
-                if isEdit { withhold(running, isNamed: isNamed, basis) }
+                guard isEdit else { continue }
+                stack.services[index].spec.keepRecords(of: before)
+                withhold(running, isNamed: isNamed, basis)
                 continue
             }
             let own = objects.asDefined(running, by: before, hasPortRanges: !service.portRanges.isEmpty)
@@ -97,6 +99,15 @@ extension ReleaseSpec {
             specs[name]?.isStopped = running.spec.isStopped
         }
         replacedSpecs = specs
+    }
+}
+
+extension ServiceSpec {
+    /// Whether a step changes a definition. Records that it has only copied from the running service are no change.
+    fileprivate func differs(from before: ServiceSpec, besidesRecordsOf running: ServiceSpec?) throws -> Bool {
+        var recorded = before
+        recorded.keepRecords(of: running)
+        return try [before, recorded].allSatisfy { try !SpecDifference.list($0, self).isEmpty }
     }
 }
 

@@ -113,8 +113,8 @@ package struct ReleaseSpec: Codable, Sendable {
     var formerDefinitions: [String: ServiceSpec] = [:]
     /// The one-time services that a rollback leaves as they are, because not all managers know `restored`.
     package var sparedOneTimeServices: [String] = []
-    /// The one-time services that a rollback writes without running them; empty for other releases. Only the leader sets it and the next
-    /// two, which are nil before `CommandLevel.stackBasis`.
+    /// The one-time services that a rollback or a restore writes without running them; otherwise empty. Only the
+    /// leader sets it and the next two, which are nil before `CommandLevel.stackBasis`.
     package var restored: [String]?
     /// For a release that `keepsChanges`: the services that it changes as they were before, by their names.
     package var replacedSpecs: [String: ServiceSpec]?

@@ -43,6 +43,19 @@ extension [StackRelease] {
         }
     }
 
+    /// Whether the newest build of an image was taken back by a rollback. Its name still stands for that build.
+    ///
+    /// - Parameter name: as `PinnedImage.familiarName` has it.
+    package func hasWithdrawnBuild(of name: String) -> Bool {
+        var seen: Set<String> = []
+        let builds = flatMap { release in
+            release.builtImages.filter { PinnedImage($0).familiarName == name && seen.insert($0).inserted }
+                .map { (image: $0, release: release.number) }
+        }
+        guard let newest = builds.last, inForce?.builtImages.contains(newest.image) != true else { return false }
+        return contains { $0.isRollback && $0.number > newest.release }
+    }
+
     /// Whether the stack is an installed application.
     package var followTemplate: Bool { (current ?? last)?.template != nil }
 }

@@ -1,3 +1,5 @@
+package import Compose
+
 /// The newer builds of a stack's images: the answer to `POST /cluster/stacks/NAME/upgrade/plan`.
 package struct StackUpgrade: Codable, Sendable {
     /// The release that takes them, and changes nothing else.
@@ -12,6 +14,17 @@ package struct StackUpgrade: Codable, Sendable {
     package init(_ release: ReleaseSpec, builds: [String: String]) {
         self.release = release
         self.builds = builds
+    }
+
+    /// The builds and the variables that its release leaves out.
+    package func omissions(pendingVariables: [String]) -> [Omission] {
+        let stack = release.stack.name
+        let skipped = builds.keys.filter(release.spared.contains).sorted().map { name in
+            Omission(
+                "the newer build for \(name), which is stopped or has the definition of a failed release",
+                remedy: "Start or deploy it, and run 'clusterctl stack upgrade \(stack)' again")
+        }
+        return skipped + [Omission(pendingVariables: pendingVariables, of: stack)].compactMap(\.self)
     }
 
     enum CodingKeys: String, CodingKey {

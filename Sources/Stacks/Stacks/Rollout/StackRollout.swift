@@ -27,6 +27,8 @@ package struct StackRollout {
     private let routes: RouteHandover
     /// The names of the services in the cluster by those in the files.
     private let names: [String: String]
+    /// See `ReleaseSpec.awaitedAsCompleted`.
+    private let migrations: Set<String>
     /// The names of the services that this rollout has created or updated.
     private var written: Set<String> = []
     /// The names of those that it has updated, or that an earlier leader has written for the release.
@@ -48,6 +50,7 @@ package struct StackRollout {
         dependencies = DependencyWait(
             engine: engine, clock: clock, timeout: release.timeout ?? ConvergenceWatch.defaultTimeout, report: report)
         routes = RouteHandover(in: release.stack)
+        migrations = release.awaitedAsCompleted
         names = Dictionary(release.stack.services.map { ($0.key, $0.name) }) { first, _ in first }
     }
 
@@ -76,7 +79,10 @@ package struct StackRollout {
             let isDone = changes.files.isEmpty && changes.services.allSatisfy { Self.isFutile($0, after: former) }
             if !isOvertaken, isDone { break }
         }
-        let (present, awaited) = (state.services.byName, written.union(updated).union(unfinished))
+        let present = state.services.byName
+        // A migration may still run since an earlier release.
+        let running = release.mustComplete.filter { present[$0]?.serviceStatus?.runningTasks ?? 0 > 0 }
+        let awaited = written.union(updated).union(unfinished).union(running)
         // What runs before other tasks may have nothing to do now. If it fails, they do not start.
         return stack.services.filter { awaited.contains($0.name) && $0.spec.group?.role != .before }.compactMap {
             present[$0.name]?.id
@@ -199,7 +205,9 @@ package struct StackRollout {
     ) async throws {
         for change in later {
             guard let service = change.existing.map({ updated[$0.id] ?? $0 }),
-                let early = MountChange(of: change, from: service.spec, before: first)
+                let early = MountChange(
+                    of: change, from: service.spec, before: first, isMigration: migrations.contains(change.service.name)
+                )
             else { continue }
             do {
                 updated[service.id] = try await unlessOvertaken {

@@ -14,7 +14,7 @@ package struct PushSettings: Codable, Sendable {
     package var readsTraefikLabels: Bool?
     /// The address of the stack's webhook; nil if it has none, or the dashboard has no host.
     package var webhookURL: String?
-    /// That of the newest release; nil for a preview, and from managers before `CommandLevel.stackOwners`.
+    /// The one in force; nil for a preview, and from managers before `CommandLevel.stackOwners`.
     package var override: StackOverride?
     /// The services that an edit of the override can change, because the managers have their source.
     package var editableServices: [String]?

@@ -54,6 +54,8 @@ package struct ConvergenceWatch: Sendable {
     package var release: Int?
     /// Whether only the number of replicas is wanted, whichever version an update under way leaves.
     package var isScaling = false
+    /// The names of the services for which running is not enough: their tasks must complete.
+    package var mustComplete: Set<String> = []
     /// Whether the first failure ends the wait for all services.
     package var endsAtFailure = false
     /// Returns true for a failure that does not count.
@@ -157,10 +159,12 @@ package struct ConvergenceWatch: Sendable {
         _ service: Service, _ convergence: Convergence, since: Duration, start: Duration, _ isFirstReading: Bool
     ) -> Verdict {
         let unchanged = clock.monotonic - since
+        let awaitsEnd = mustComplete.contains(service.name ?? "")
         switch convergence.verdict {
         case .converged where !isRollback && !isScaling && service.updateStatus?.state == "rollback_completed":
             let cause = service.updateStatus?.message?.cut(bytes: ": ").after.map { " (\($0))" } ?? ""
             return .failed("was rolled back: new tasks failed\(cause), and the previous settings are in use again")
+        case .converged where awaitsEnd && !convergence.isOver: break
         case .converged:
             // With a timeout below the watch time, the state at its end counts.
             let probation = min(max(convergence.longestFailedRun ?? .zero, .zero), Self.longestProbation)
@@ -182,7 +186,7 @@ package struct ConvergenceWatch: Sendable {
         // A job takes as long as its work does.
         guard isOver(since: start), !service.spec.isJob || timeout != nil else { return .waiting }
         let limit = DurationText.human(timeout ?? Self.defaultTimeout).firstLowercased
-        return .failed("is not \(service.spec.isJob ? "complete" : "running") after \(limit)")
+        return .failed("is not \(service.spec.isJob || awaitsEnd ? "complete" : "running") after \(limit)")
     }
 
     /// How long the managers are left alone after a reading. Thousands of tasks take them a while to tell of, and they have other work

@@ -19,6 +19,15 @@ enum AppUpgrade: Command {
         ])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
+        // Standard input can be read only once.
+        guard arguments.value("env-file") != "-" else { return try await upgrade(arguments, session) }
+        try await Retry.whileOvertaken { try await upgrade(arguments, session) }
+    }
+
+    private static func upgrade(_ arguments: Arguments, _ given: Session) async throws {
+        var session = given
+        // The plan and the deployment have the same warnings.
+        session.console = session.console.withoutRepeatedWarnings
         if !arguments.flag("plan") { try await session.awaitReleases(of: arguments.positionals[0], arguments) }
         let former = try await Application(installedAs: arguments.positionals[0], session)
         let source = TemplateSourceOption(arguments: arguments, session: session, origin: former.origin)

@@ -24,8 +24,6 @@ struct Application {
 
     /// The variables as the managers have them.
     private var storedVariables: [String: StackSettings.Variable]
-    /// The override as the managers have it.
-    private var storedOverride: StackOverride?
     /// The stack's releases from before its settings were read; nil for an installation.
     private var releases: [StackRelease]?
 
@@ -56,7 +54,6 @@ struct Application {
         }
         self.template = template
         storedVariables = settings.stack.variables
-        storedOverride = settings.override
         self.settings = settings
         releases = former?.releases
         origin = TemplateSourceOption.origin(arguments) ?? former?.origin
@@ -88,11 +85,10 @@ struct Application {
         }
         if template.compose.isEmpty { template = try await session.engine.source(of: release)?.template ?? template }
         var settings = try await session.engine.settings(of: stack)
-        let stored = settings
+        let stored = settings.stack.variables
         try edit(&settings)
         try self.init(template, settings, Arguments(path: []), session)
-        storedVariables = stored.stack.variables
-        storedOverride = stored.override
+        storedVariables = stored
         self.releases = releases
         origin = spec.templateOrigin
     }
@@ -145,7 +141,7 @@ struct Application {
         let newest = try await session.engine.releases(of: name).last
         let (former, wanted) = (storedVariables, project.variables)
         let conflict = EngineError.overtaken(in: name)
-        guard releases == nil || newest?.isUnderWay != true else { throw conflict }
+        if let releases { try await session.requireSettled(name, since: releases) }
         try await session.engine.editSettings(of: name) { stored in
             guard stored.variables == former else { throw conflict }
             stored.variables = wanted
@@ -154,8 +150,7 @@ struct Application {
             var deployment = given
             if let releases {
                 let present = try await session.engine.settings(of: name)
-                // The override that was read may be that of a release which was under way, and has failed since.
-                guard present.stack.variables == wanted, present.override == storedOverride else { throw conflict }
+                guard present.stack.variables == wanted else { throw conflict }
                 deployment.draft.basis = ReleaseSpec.Basis(present.stack, newest: releases.last)
             }
             try await deployment.run(in: session)

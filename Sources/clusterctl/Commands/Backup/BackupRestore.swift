@@ -43,9 +43,7 @@ enum BackupRestore: Command {
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
         let scope = try BackupScope(arguments)
-        if let stack = arguments.value("stack"), let releases = try? await session.engine.releases(of: stack) {
-            session.console.warn(of: [releases.halfDeployedNote].compactMap(\.self))
-        }
+        await session.warnIfHalfDeployed(arguments.value("stack"))
         if let stack = arguments.value("stack"), let name = arguments.value("as"), arguments.positionals.isEmpty {
             guard !arguments.flag("plan") else { throw arguments.usage("--plan cannot be used with --stack and --as") }
             return try await SecondStack.restore(stack, as: name, arguments, in: session)

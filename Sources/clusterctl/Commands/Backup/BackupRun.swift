@@ -21,6 +21,7 @@ enum BackupRun: Command {
         ])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
+        await session.warnIfHalfDeployed(arguments.value("stack"))
         let pin: [(String, String?)] = arguments.values("pin").map { ("pin", $0) }
         var backup = try await session.engine.fetch(
             BackupListing.Entry.self, ["cluster", "backups"],

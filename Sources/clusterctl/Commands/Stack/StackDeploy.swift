@@ -35,7 +35,7 @@ enum StackDeploy: Command {
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
         // Standard input can be read only once.
-        let files = arguments.values("compose-file") + arguments.values("bundle")
+        let files = ["compose-file", "env-file", "bundle"].flatMap(arguments.values)
         guard !files.contains("-") else { return try await deploy(arguments, session) }
         try await Retry.whileOvertaken { try await deploy(arguments, session) }
     }

@@ -126,6 +126,55 @@ import Testing
         }
     }
 
+    @Test(arguments: [true, false]) func deploymentHasTheOverrideOfAnEditOnlyOnceThatHasWorked(works: Bool) async throws
+    {
+        try await Shop.run { shop in
+            try await shop.deploy(Self.first)
+            let edit = try await shop.engine.edit(of: "shop", reason: "edit") {
+                $0.override?.edit("services: {web: {user: other, deploy: {replicas: \(works ? 0 : 1)}}}")
+            }
+            try await shop.send(edit, rollsOut: false)
+            #expect(try await shop.engine.settings(of: "shop").override?.isEmpty == true)
+            let error = await #expect(throws: EngineError.self) { try await shop.deploy(Self.first) }
+            #expect(error?.status == 412)
+            try await shop.users.site.lead()
+            try await shop.deploy(Self.first)
+            #expect(shop.specs["shop_web"]?.taskTemplate.containerSpec?.user == (works ? "other" : nil))
+        }
+    }
+
+    @Test func editDoesNotNameAServiceWhoseRecordsHaveChanged() async throws {
+        try await Shop.run { shop in
+            try await shop.deploy(Self.second.dropLast())
+            try await shop.users.update("shop_web") { spec in
+                spec.labels?[Stack.sourcesLabel] = "1.2"
+                spec.isStopped = true
+            }
+            let before = shop.specs
+            var edit = try await shop.engine.edit(of: "shop", reason: "edit") {
+                try $0.override?.set(["user"], of: "db", to: "1")
+            }
+            edit.stack.keepRecords(of: Array(before.values))
+            #expect(try await shop.send(edit).release.spared == ["shop_web"])
+            #expect(try shop.differences(from: before) == ["shop_db ContainerSpec.User"])
+        }
+    }
+
+    @Test func buildIsWithdrawnFromItsRollbackUntilTheNextBuild() {
+        var releases: [StackRelease] = []
+        for (origin, digest, isWithdrawn) in [
+            (1, "1", false), (2, "2", false), (1, "1", true), (4, "", true), (5, "3", false),
+        ] {
+            var release = StackRelease(stack: "shop", number: releases.count + 1, reason: "", at: .zero)
+            release.origin = origin
+            release.state = .done
+            release.builtImages = digest.isEmpty ? [] : ["app:1@sha256:" + String(repeating: digest, count: 64)]
+            releases.append(release)
+            #expect(
+                releases.hasWithdrawnBuild(of: PinnedImage("app:1").familiarName) == isWithdrawn, "\(releases.count)")
+        }
+    }
+
     @Test func rollbackThatHasFailedIsRepeatedWithTheSameTarget() {
         let releases = [(1, StackRelease.State.done), (2, .done), (1, .failed)].enumerated().map { index, entry in
             var release = StackRelease(stack: "shop", number: index + 1, reason: "", at: .zero)
@@ -180,13 +229,13 @@ private struct Shop {
     }
 
     @discardableResult
-    func send(_ draft: ReleaseSpec) async throws -> Continuation {
+    func send(_ draft: ReleaseSpec, rollsOut: Bool = true) async throws -> Continuation {
         let continuation = try await engine.continuation(of: draft)
         var release = continuation.release
         let changes = try StackChanges(release.stackToWrite, from: await StackState.load(engine))
         release.note(changes, built: []) { _ in false }
         try await engine.call(.post, EngineClient.releases(of: "shop"), json: release)
-        try await users.site.lead()
+        if rollsOut { try await users.site.lead() }
         return continuation
     }
 

@@ -80,10 +80,7 @@ struct StepChooser {
         case .migration: source.migration.fate = .crashes
         case .oneService where chance(60): source.worker = Program(version: version().version, fate: .crashes)
         case .oneService: source.web.fate = .crashes
-        case .timeLimit where chance(40):
-            source.migration.fate = .hangs
-            // A release waits for the end of a migration only if it updates a service that depends on it.
-            source.web = Program(version: values)
+        case .timeLimit where chance(40): source.migration.fate = .hangs
         case .timeLimit: source.web.fate = .hangs
         }
         faults += 1

@@ -145,8 +145,8 @@ struct StepJudge {
                 source.migration)
             if isDone, !hasRun { return "\(source.migration) has not run" }
         case .editLog("migrate", _): named = [model.inForce?.source.migration]
-        case .restore:
-            named = [model.inForce?.source.migration, model.isHalfDeployed && current?.fate == .works ? current : nil]
+        // A later migration may have changed the data.
+        case .restore where current == model.inForce?.source.migration: named = [current]
         default: break
         }
         // Only a migration that fails gets further attempts.

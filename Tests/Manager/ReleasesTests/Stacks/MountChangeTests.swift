@@ -18,6 +18,10 @@ import Testing
         return (["services:"] + services + ["volumes: {data: {}, other: {}}"]).joined(separator: "\n")
     }
 
+    private func changes(_ text: String) throws -> [StackChanges.ServiceChange] {
+        try StackChanges(try ReleaseCluster.spec(text).stack, from: StackState()).services
+    }
+
     @Test func servicesThatShareAPlaceGetTheNewMountBeforeTheFirstOfThemIsUpdated() async throws {
         let cluster = try await ReleaseCluster()
         try await cluster.deploy(file(1, shared: "/srv/data", own: "/srv/other"))
@@ -35,9 +39,6 @@ import Testing
     }
 
     @Test func serviceThatGetsAnotherImageStopsUntilItsTurn() throws {
-        let changes = { (text: String) in
-            try StackChanges(try ReleaseCluster.spec(text).stack, from: StackState()).services
-        }
         let old = try changes(file(1, shared: "/srv/data", own: "other"))
         var new = try changes(file(2, shared: "data", own: "other"))
         new[0].existing = Service(id: "a", createdAt: .zero, spec: old[0].spec)
@@ -45,5 +46,19 @@ import Testing
             MountChange(of: new[1], from: old[1].spec, before: new[0])?.text == "service shop_b changes to shop_data")
         new[1].spec.taskTemplate.containerSpec?.image = "web:2"
         #expect(MountChange(of: new[1], from: old[1].spec, before: new[0])?.spec.isStopped == true)
+    }
+
+    @Test func oneTimeServiceDoesNotStartWithItsPreviousDefinition() throws {
+        let old = try changes(file(1, shared: "/srv/data", own: "other"))
+        var new = try changes(file(2, shared: "data", own: "other"))
+        for index in 0...1 { new[index].existing = Service(id: "\(index)", createdAt: .zero, spec: old[index].spec) }
+        let early = { MountChange(of: new[1], from: old[1].spec, before: new[0], isMigration: $0) }
+        new[1].existing?.serviceStatus = .init(runningTasks: 1, desiredTasks: 1, completedTasks: 0)
+        #expect(early(false)?.spec.isStopped == false && early(true)?.spec.isStopped == true)
+        new[1].existing?.serviceStatus = .init(runningTasks: 0, desiredTasks: 1, completedTasks: 1)
+        #expect(early(false) == nil)
+        new[1].existing?.serviceStatus = nil
+        new[1].existing?.isRestored = true
+        #expect(early(false) == nil)
     }
 }

@@ -30,7 +30,7 @@ enum StackUpgradeCommand: Command {
     private static func upgrade(_ stack: String, _ arguments: Arguments, _ session: Session) async throws {
         if try await session.engine.releasesIfKept(of: stack) != nil {
             if !arguments.flag("plan") { try await session.awaitReleases(of: stack, arguments) }
-            session.console.warn(of: [try await session.engine.releases(of: stack).halfDeployedNote].compactMap(\.self))
+            await session.warnIfHalfDeployed(stack)
         }
         guard let upgrade = try await planIfKnown(of: stack, session) else {
             _ = try await StackServiceNames.load(stack, session)
@@ -40,6 +40,7 @@ enum StackUpgradeCommand: Command {
             guard upgrade.problems.isEmpty else {
                 throw Failure("no newer build was found, but not all images could be asked about")
             }
+            await warnOfOmissions(in: upgrade, session)
             return session.console.line("The registries have no newer build for \(stack)")
         }
         var release = upgrade.release
@@ -50,7 +51,8 @@ enum StackUpgradeCommand: Command {
             session.console.line(Hazards.mark + Terminal.harmless("the data cannot be saved first: \(reason)"))
         }
         guard !arguments.flag("plan") else {
-            return session.console.warn(of: StackChangesView.warnings(in: try await check.plans()))
+            session.console.warn(of: StackChangesView.warnings(in: try await check.plans()))
+            return await warnOfOmissions(in: upgrade, session)
         }
         if upgrade.unsaved != nil {
             try await arguments.confirm("A newer build may change the data for good. Go on?", in: session)
@@ -63,6 +65,15 @@ enum StackUpgradeCommand: Command {
         }
         release.timeoutNanoseconds = try arguments.nanoseconds("timeout") ?? release.timeoutNanoseconds
         try await send(release, arguments, session)
+        await warnOfOmissions(in: upgrade, session)
+    }
+
+    private static func warnOfOmissions(in upgrade: StackUpgrade, _ session: Session) async {
+        var stack = upgrade.release.stack
+        let pending = (try? await session.engine.settings(of: stack.name))?.pendingVariables ?? []
+        stack.omissions = upgrade.omissions(pendingVariables: pending)
+        stack.omissions += await OutdatedVolumes.omissions(of: stack, session.engine)
+        session.console.warn(of: stack.omissionWarnings)
     }
 
     /// Has the leader ask the registries, and warns of those that have not answered. Nil if it is of an earlier version.

@@ -20,6 +20,8 @@ struct VariableChange {
     private var isReleased: Bool { !arguments.flag("previews") && !arguments.flag("no-release") }
     /// Whether the kept source of a stack from files gets the variables. Commits and templates are read again instead.
     private var appliesToFiles: Bool { arguments.flag("apply") && !isPushed && !releases.followTemplate }
+    /// Whether `Application` stores the variables, together with those that the template generates.
+    private var editsTemplate: Bool { isReleased && releases.followTemplate }
     private var revision: StackRevision { StackRevision(stack: stack, arguments: arguments, session: session) }
 
     func run() async throws {
@@ -42,25 +44,23 @@ struct VariableChange {
         await warnOfMissingStack()
         try await warnOfOtherReaders(former.override)
         guard !arguments.flag("plan") else {
-            if isReleased, releases.followTemplate || changesOverride || appliesToFiles {
+            if editsTemplate || isReleased && (changesOverride || appliesToFiles) {
                 return try await revision.run(reason: "env", edit: edit)
             }
             return session.console.line(
                 isPushed && isReleased ? "The commit is built and deployed again" : try await outlook()
             )
         }
-        if isReleased, releases.followTemplate {
-            try await revision.run(reason: "env", edit: edit)
-        } else {
+        if !editsTemplate {
             // A wrong service must leave no variable behind.
             if !receivers.isEmpty {
                 _ = try await StackServiceNames.choose(receivers.map { "\(stack)_\($0)" }, of: stack, session)
             }
             try await session.engine.editSettings(of: stack, editVariables)
-            do { try await release(changesOverride: changesOverride) } catch {
-                await restore(former.stack.variables, from: edited.stack.variables)
-                throw error
-            }
+        }
+        do { try await release(changesOverride: changesOverride) } catch {
+            await restore(former.stack.variables, from: edited.stack.variables)
+            throw error
         }
         try await warnOfUnused()
     }
@@ -68,6 +68,7 @@ struct VariableChange {
     private var isPushed: Bool { releases.inForce?.source != nil }
 
     private func release(changesOverride: Bool) async throws {
+        guard !editsTemplate else { return try await revision.run(reason: "env", edit: edit) }
         let isEdit = changesOverride || appliesToFiles
         if isEdit { try await revision.run(reason: "env", edit: editOverride) }
         var rebuilds = isReleased && isPushed && receivers.isEmpty
@@ -105,6 +106,7 @@ struct VariableChange {
         } catch {
             // The caller reports the first failure.
         }
+        guard (try? await session.engine.settings(of: stack))?.stack.variables != former else { return }
         session.console.warn("The change is stored. 'clusterctl stack env ls \(stack)' shows whether the tasks have it")
     }
 
