@@ -108,7 +108,7 @@ extension Story {
         Story("stack-compose", seconds: 45, needs: "docker", "curl"),
         Story("stack-failures", seconds: 30),
         Story("stack-overrides", seconds: 50, needs: "docker-registry", "haproxy", "restic"),
-        Story("stack-permissions", seconds: 25, needs: "haproxy"),
+        Story("stack-permissions", seconds: 30, needs: "haproxy", "curl"),
         Story("stack-variables", seconds: 25),
         Story("stacks", seconds: 55, needs: "docker", "curl"),
         Story("timeline", seconds: 60),

@@ -1,7 +1,6 @@
 import APIClient
 import Compose
 import Glibc
-import HTTP
 import Model
 import Platform
 import Stacks
@@ -78,12 +77,8 @@ struct ProjectFiles {
         var pinned: [String: String] = [:]
         for (name, archive) in missing.sorted(by: { $0.key < $1.key }) {
             // Web servers take the times of files for their versions, so new content gets a new time.
-            let answer = try await session.engine.open(
-                .post, ["images", "create"], query: [("fromSrc", "-")], headers: ["Content-Type": "application/x-tar"],
-                body: HTTPBody(try await archive.bytes(time: session.now.seconds)))
-            var messages = ProgressMessages()
-            let lines = try messages.feed(try await answer.body.collect(upTo: 1 << 20)) + (try messages.finish())
-            let digest = try await session.engine.digest(ofNewImage: lines.last ?? "", clock: SystemTime())
+            let bytes = try await archive.bytes(time: session.now.seconds)
+            let digest = try await session.engine.importProjectFiles(bytes, of: stack.name)
             pinned[name] = "\(name)@\(digest)"
             session.console.line(Terminal.harmless("files \(archive.lastPart) sent"))
         }

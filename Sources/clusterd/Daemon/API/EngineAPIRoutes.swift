@@ -27,7 +27,7 @@ enum EngineAPIRoutes {
         let names = node.makeImageNames()
         let registries =
             sharesImages ? PushPullRoutes(node: engine, describe: names.describe) : PushPullRoutes(node: engine)
-        let own = APIRoutes { routes in
+        var own = APIRoutes { routes in
             SystemRoutes(node: node).register(in: &routes)
             CallerRoutes(node: node).register(in: &routes)
             ChangeRoutes(node: node).register(in: &routes)
@@ -47,6 +47,8 @@ enum EngineAPIRoutes {
             node.git.register(in: &routes)
             MissingCalls.register(in: &routes)
         }
+        let createImage = RouteList(own.node.all).route(.post, "/images/create").handler
+        ProjectFileRoutes(node: node, cluster: cluster, createImage: createImage).register(in: &own)
         let containers = own.container.all.map(ContainerForwarding(node: node).forwarded)
         var routes = RouteList(
             own.node.all + containers + Manager.routes.forwarded { try await cluster.respond(to: $0) })
