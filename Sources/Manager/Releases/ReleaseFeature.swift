@@ -28,7 +28,7 @@ package struct ReleaseFeature: LeaderFeature {
         self.registries = registries
         loops = [
             releases.run, { await watch?.run() }, sleep.run, OwnerLoop(api: term.api).run,
-            KeptVariables(api: term.api).run,
+            KeptVariables(api: term.api).run, PreviewProtections(api: term.api).run, TeamLabels(api: term.api).run,
         ]
     }
 

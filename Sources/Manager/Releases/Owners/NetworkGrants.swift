@@ -62,26 +62,36 @@ extension Snapshot {
     }
 }
 
-extension Transaction {
-    /// Grants the networks that an administrator's release adds to a stack, and revokes those that it takes out. Call it before the
-    /// release is added. Networks that the stack has already are not granted, so that an unrelated edit undoes no revocation.
-    ///
-    /// - Returns: a sentence for each new grant.
-    mutating func grantNetworks(of spec: ReleaseSpec, by view: AccessView) throws -> [String] {
-        let stack = spec.stack.name
-        guard view.isAdministrator, snapshot.get(StackSettings.self, stack)?.preview == nil else { return [] }
-        // A failed release may never have attached its services.
-        let inForce = try snapshot.releases(of: stack).inForce.map(snapshot.spec)
-        let (former, new) = (Set(inForce?.stack.networks.map(\.name) ?? []), Set(spec.stack.networks.map(\.name)))
-        let ids = { [snapshot] (names: Set<String>) in
-            names.flatMap { snapshot.named(Network.self, $0) }.filter { $0.canBeGranted(to: stack) }.map(\.id)
-        }
-        let before = snapshot.grantedNetworkNames(of: stack)
-        try changeGrants(of: stack, adding: ids(new.subtracting(former)), removing: ids(former.subtracting(new)))
-        return snapshot.grantedNetworkNames(of: stack).filter { !before.contains($0) }.map {
-            "The deployers of \(stack) may now use the network \($0). "
+extension AccessView {
+    /// A sentence for each network that a release of the caller grants if it succeeds.
+    func notesOnGrants(of spec: ReleaseSpec) -> [String] {
+        let (stack, granted) = (spec.stack.name, snapshot.grantedNetworkNames(of: spec.stack.name))
+        return grants(of: spec).added.map(\.networkName).filter { !granted.contains($0) }.sorted().map {
+            "The deployers of \(stack) may use the network \($0) once this release has succeeded. "
                 + "'clusterctl stack configure \(stack) --network-rm \($0)' revokes that"
         }
+    }
+
+    /// The networks that an administrator's release adds to the definition in force, and those that it takes out. Networks that the
+    /// stack has already are not granted, so that an unrelated edit undoes no revocation.
+    fileprivate func grants(of spec: ReleaseSpec) -> (added: [Network], removed: [Network]) {
+        let stack = spec.stack.name
+        guard isAdministrator, snapshot.get(StackSettings.self, stack)?.preview == nil else { return ([], []) }
+        let inForce = snapshot.releases(of: stack).inForce.flatMap { try? snapshot.spec(of: $0) }
+        let (former, new) = (Set(inForce?.stack.networks.map(\.name) ?? []), Set(spec.stack.networks.map(\.name)))
+        let networks = { (names: Set<String>) in
+            names.flatMap { snapshot.named(Network.self, $0) }.filter { $0.canBeGranted(to: stack) }
+        }
+        return (networks(new.subtracting(former)), networks(former.subtracting(new)))
+    }
+}
+
+extension Transaction {
+    /// Grants and revokes the networks of a release that has succeeded. Call it before the release comes into force.
+    mutating func grantNetworks(of release: StackRelease) throws {
+        guard let view = try? AccessView(snapshot, tokenID: release.tokenID) else { return }
+        let (added, removed) = view.grants(of: try snapshot.spec(of: release))
+        try changeGrants(of: release.stack, adding: added.map(\.id), removing: removed.map(\.id))
     }
 
     fileprivate mutating func changeGrants(of stack: String, adding: [String], removing: [String]) throws {

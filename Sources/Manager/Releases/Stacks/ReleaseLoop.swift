@@ -68,7 +68,13 @@ struct ReleaseLoop: Sendable {
                     failures = [error as? Failure ?? Failure((error as? EngineError)?.plainMessage ?? "\(error)")]
                 }
                 try Task.checkCancellation()
-                return try await api.update { try Self.end(release, failures: failures, in: &$0) }
+                let keepsGrants = api.proposer.reaches(level: CommandLevel.networkGrants)
+                return try await api.update { transaction in
+                    if keepsGrants, failures.isEmpty, transaction.snapshot.underWay(release) != nil {
+                        try transaction.grantNetworks(of: release)
+                    }
+                    try Self.end(release, failures: failures, in: &transaction)
+                }
             } catch {
                 Logger("releases").debug("a rollout is repeated", ["release": release.id, "error": "\(error)"])
                 try? await clock.pause(for: Limits.retryPause)
@@ -168,6 +174,9 @@ struct ReleaseLoop: Sendable {
         try transaction.end(release, as: .failed, failure: wording.text(of: failures, rollback: outcome))
         guard var rollback = planned else { return }
         rollback.spec.spared += spared
+        // The end of the release may have closed routes since the rollback was planned.
+        rollback.spec.keepAllProtections(
+            of: transaction.snapshot.services(of: release.stack), isAutomatic: true, undoing: spec)
         _ = try transaction.add(
             rollback.spec, by: ReleaseAuthor(name: release.author, tokenID: release.tokenID), origin: rollback.origin)
     }

@@ -92,7 +92,7 @@ struct ReleaseWriter: Sendable {
                 try planData.map { .restore(try $0(transaction.snapshot)) }
                 ?? dataStep(of: spec, isRollback: origin != nil, in: transaction.snapshot)
             let keepsGrants = api.proposer.reaches(level: CommandLevel.networkGrants)
-            let grants = keepsGrants ? try transaction.grantNetworks(of: spec, by: view) : []
+            let grants = keepsGrants ? view.notesOnGrants(of: spec) : []
             return (try transaction.add(spec, by: author, origin: origin, data: data), grants)
         }
         lines += grants.map { .init($0) }
@@ -136,7 +136,7 @@ struct ReleaseWriter: Sendable {
         guard let basis = try snapshot.basis(of: stack) else { return }
         let former = basis.spec
         spec.avoidWithdrawnImages(since: basis, present: snapshot.services(of: stack))
-        spec.keepProtections(of: snapshot.services(of: stack), since: former)
+        spec.enforceProtections(of: snapshot.services(of: stack), since: former)
         spec.restartDependents(ofNewImagesAmong: snapshot.services(of: stack))
         guard spec.keepsChanges == true else { return }
         spec.logins.merge(former.logins) { own, _ in own }

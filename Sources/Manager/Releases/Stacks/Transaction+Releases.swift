@@ -160,7 +160,7 @@ extension Transaction {
                 ? "The stack stays stopped, because only a part of its data may be restored" : "Nothing was changed"
             release.failure = "\(failure)\n\(result). Run '\(release.dataRollbackCommand)' again."
         }
-        if state == .failed, let note = try closeRoutes(openedBy: release) { release.failure?.append("\n\(note)") }
+        if state != .replaced, let note = try closeRoutes(after: release) { release.failure?.append("\n\(note)") }
         try put(release)
         if state != .replaced { try announce(release) }
         try DataRollbackStep.cancelHeld(by: release, in: &self)

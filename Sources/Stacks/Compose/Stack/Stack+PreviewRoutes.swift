@@ -70,13 +70,17 @@ extension Stack {
         var hosts: [String: String] = [:]
         var first: [Int: String] = [:]
         for index in services.indices.sorted(by: { services[$0].position < services[$1].position }) {
+            var origins: Set<String> = []
             services[index].spec.labels = RouteLabels.moving(services[index].spec.labels ?? [:]) { former in
                 guard let host, !closed.contains(former) else { return nil }
                 let moved = hosts[former] ?? Self.host(for: former, beside: host, taken: Set(hosts.values))
                 hosts[former] = moved
                 first[index] = first[index] ?? moved
+                origins.insert("\(moved)=\(former)")
                 return moved
             }
+            services[index].spec.labels?[RouteProtections.previewHostsLabel] =
+                origins.isEmpty ? nil : origins.sorted().joined(separator: ",")
         }
         guard let host, !hosts.isEmpty else { return }
         for index in services.indices {

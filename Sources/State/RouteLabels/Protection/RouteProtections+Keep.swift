@@ -31,28 +31,6 @@ extension RouteProtections {
         }
     }
 
-    /// Gives the services of a preview the protections of their stack. They still have the hosts of their branch.
-    ///
-    /// - Returns: the hosts that cannot have them, and must not be served.
-    package func pass(toPreview specs: inout [ServiceSpec]) -> Set<String> {
-        var stack = self
-        let own = RouteProtections(of: specs, readsTraefikLabels: false).routes
-        let served = routes.filter { $0.route.options.redirect == nil && $0.route.tcpPort == nil }
-        let isPrivate = served.allSatisfy { !$0.protection().isOpen }
-        var hosts = Set(served.map(\.route.host))
-        // A host that the stack lacks stands for one of the same service. A generated project has no other.
-        for new in own where new.route.tcpPort == nil && hosts.insert(new.route.host).inserted {
-            let related = served.filter { $0.serviceKey == new.serviceKey }
-            let model = related.first { $0.label == new.label } ?? related.first ?? (isPrivate ? served.first : nil)
-            stack.add(served.filter { $0.route.host == model?.route.host }.map { $0.moved(to: new.route.host) })
-        }
-        // The preview has its own copy of a secret, under another name.
-        let counts = { (gap: ProtectionGap) in gap.kind != .auth || gap.isLoss }
-        stack.closeGaps(in: &specs, beside: [], onlyIfStricter: false, where: counts)
-        let left = stack.gaps(in: RouteProtections(of: specs, readsTraefikLabels: false)).filter(counts)
-        return Set(left.filter { $0.place.tcpPort == nil }.map(\.weaker.route.host.text))
-    }
-
     /// Whether two definitions give the requests of a gap the same protection.
     private func agrees(with later: RouteProtections, about gap: ProtectionGap) -> Bool {
         let open = RouteProtection(of: WebRoute(host: .any))
@@ -63,7 +41,7 @@ extension RouteProtections {
     /// - Parameters:
     ///   - onlyIfStricter: whether a gap stays if closing it would admit a request that the service refuses.
     ///   - base: see `ProtectionGap.closed`.
-    private func closeGaps(
+    func closeGaps(
         in specs: inout [ServiceSpec], beside others: [ServiceSpec], onlyIfStricter: Bool,
         base: RouteProtections? = nil,
         where isWanted: (ProtectionGap) -> Bool

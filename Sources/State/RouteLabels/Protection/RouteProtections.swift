@@ -55,8 +55,15 @@ package struct RouteProtections {
 
     /// Takes the ports from a spec that it would open beside a protected route.
     package func closeNewPorts(of spec: inout ServiceSpec) {
-        let ports = newOpenPorts(of: spec).map(\.port)
-        spec.endpointSpec?.ports?.removeAll(where: ports.contains)
+        spec.unpublish(newOpenPorts(of: spec).map(\.port))
+    }
+
+    /// Stops publishing those of these container ports that have a protected route, in the spec or in its service here.
+    package func close(targetPorts: Set<UInt32>, of spec: inout ServiceSpec) {
+        guard !targetPorts.isEmpty else { return }
+        let candidates = routes(of: spec) + routes.filter { $0.spec.name == spec.name }
+        spec.unpublish(
+            openPorts(of: spec, beside: candidates).map(\.port).filter { targetPorts.contains($0.targetPort) })
     }
 
     /// The places where the other routes are weaker than these.
@@ -131,10 +138,15 @@ package struct RouteProtections {
     }
 
     /// The published ports that lead to the port of a protected route.
-    private func openPorts(of spec: ServiceSpec) -> [(port: PortConfig, route: WebRoute)] {
-        guard let ports = spec.endpointSpec?.ports, !ports.isEmpty, RouteSet.mayBeIn(spec) else { return [] }
-        let (routes, addresses) = (routes(of: spec).map(\.route), PortAddresses(of: spec))
-        return ports.filter { $0.transport ?? .tcp == .tcp && !addresses.isLocal($0) }.compactMap { port in
+    ///
+    /// - Parameter given: the routes that count; nil for those of the spec.
+    private func openPorts(of spec: ServiceSpec, beside given: [ProtectedRoute]? = nil) -> [(
+        port: PortConfig, route: WebRoute
+    )] {
+        let ports = spec.publicPorts
+        guard !ports.isEmpty, given != nil || RouteSet.mayBeIn(spec) else { return [] }
+        let routes = (given ?? routes(of: spec)).map(\.route)
+        return ports.compactMap { port in
             routes.first { !$0.protections.isEmpty && $0.port.map(UInt32.init) ?? port.targetPort == port.targetPort }
                 .map { (port, $0) }
         }

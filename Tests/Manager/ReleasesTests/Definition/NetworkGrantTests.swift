@@ -87,4 +87,20 @@ import Testing
         let labels = stack.networks.map(\.labels) + stack.files.compactMap(\.spec.labels)
         #expect(labels.count == 2 && labels.allSatisfy { $0["team"] == "web" && $0["unused"] == nil })
     }
+
+    @Test func failedReleaseNeitherGrantsNorRevokes() async throws {
+        try await run { users in
+            let granted = { users.snapshot.get(StackSettings.self, "shop")?.grantedNetworks?.count }
+            // Without a planner, a service with a replica never runs.
+            let failing = { (text: String) in text.replacing("replicas: 0", with: "replicas: 1") }
+            try await users.site.deploy(StackUsers.compose("shop"))
+            try await users.site.deploy(failing(attached()))
+            #expect(granted() == nil)
+            try await users.site.deploy(attached())
+            #expect(granted() == 1)
+            try await users.site.deploy(failing(StackUsers.compose("shop")))
+            #expect(granted() == 1)
+            #expect(users.site.states == ["1 done", "2 failed", "3 done", "4 failed"])
+        }
+    }
 }

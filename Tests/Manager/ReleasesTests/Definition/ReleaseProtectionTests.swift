@@ -1,10 +1,12 @@
 import Compose
 import ControlAPI
+import HTTP
 import Model
 import Platform
 import Store
 import Testing
 
+@testable import APIClient
 @testable import ManagerTestSupport
 @testable import Stacks
 
@@ -55,5 +57,56 @@ import Testing
         #expect(site.states == ["1 done", "2 failed"])
         #expect(site.services["shop_web"]?.spec.labels?[Self.label] == "192.0.2.0/24")
         #expect(site.releases[1].failure?.contains("shop_web have the protections of release 1 again") == true)
+    }
+
+    @Test(arguments: [nil, "0.0.0.0/0"])
+    func upgradeRestoresAProtectionThatWasWidenedByHand(allow: String?) async throws {
+        try await StackUsers.run { users in
+            try await users.deploy("shop", files(allow: "192.0.2.0/24"), by: .template)
+            try await users.update("shop_web") { $0.labels?[Self.label] = allow }
+            try await users.edit("shop") { $0.edit("services: {web: {environment: {A: b}}}") }
+            #expect(try users.spec("shop_web").labels?[Self.label] == allow)
+            try await users.deploy("shop", files(allow: "192.0.2.0/24"), by: .template)
+            #expect(try users.spec("shop_web").labels?[Self.label] == "192.0.2.0/24")
+        }
+    }
+
+    @Test func failedReleaseClosesOnlyItsPortBesideAProtectedRoute() async throws {
+        let site = try await ReleaseCluster()
+        let labels = "\(Self.label): 192.0.2.0/24"
+        try await site.deploy(StackUsers.compose("shop", labels: labels))
+        let ports = "ports: ['10.0.0.5:8080:80', '2222:22']"
+        try await site.deploy(StackUsers.compose("shop", labels: labels, web: ports, more: "worker: {image: 'app:1'}"))
+        #expect(site.states == ["1 done", "2 failed"])
+        let spec = try #require(site.services["shop_web"]?.spec)
+        #expect(spec.endpointSpec?.ports?.map(\.publishedPort) == [2222])
+        #expect(spec.labels?[PortAddresses.label] == nil)
+    }
+
+    @Test(arguments: [false, true])
+    func editThatReplacesAReleaseDoesNotKeepWhatThatHasOpened(fails: Bool) async throws {
+        try await StackUsers.run { users in
+            try await users.deploy("shop", files(allow: "192.0.2.0/24"))
+            // Nobody leads, so the release stays under way. The update stands in for its rollout.
+            try await users.site.send(StackUsers.compose("shop", web: "ports: ['8080:80']"))
+            let opened = try ReleaseCluster.spec(StackUsers.compose("shop", web: "ports: ['8080:80']"))
+            try await users.update("shop_web") { spec in
+                spec.labels?[Self.label] = nil
+                spec.endpointSpec = opened.stack.services[0].spec.endpointSpec
+            }
+            let engine = users.site.engine()
+            let override = "services: {web: {environment: {A: b}, deploy: {replicas: \(fails ? 1 : 0)}}}"
+            let draft = try await engine.edit(of: "shop", reason: "edit") { settings in
+                settings.override = StackOverride()
+                settings.override?.edit(override)
+            }
+            var edit = try await engine.continuation(of: draft).release
+            edit.timeoutNanoseconds = 100_000_000
+            try await engine.call(.post, EngineClient.releases(of: "shop"), json: edit)
+            try await users.site.lead()
+            #expect(users.site.states.prefix(3) == ["1 done", "2 replaced", fails ? "3 failed" : "3 done"])
+            #expect(try users.spec("shop_web").labels?[Self.label] == "192.0.2.0/24")
+            #expect(try users.spec("shop_web").endpointSpec?.ports ?? [] == [])
+        }
     }
 }

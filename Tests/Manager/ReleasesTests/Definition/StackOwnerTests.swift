@@ -92,4 +92,28 @@ import Testing
             #expect(users.site.services == services)
         }
     }
+
+    @Test func teamGetsWhatEarlierReleasesHaveGeneratedAndNothingElse() async throws {
+        try await StackUsers.run { users in
+            let text = """
+                services:
+                  web: {image: 'app:1', secrets: [key], configs: [page], deploy: {replicas: 0, labels: {team: red}}}
+                secrets: {key: {content: a}}
+                configs: {page: {content: b}}
+                """
+            let (cluster, engine) = (users.site.cluster, users.site.engine())
+            try await users.site.addToken("red")
+            try await users.deploy("shop", text)
+            let other = FileSpec(name: "other", labels: [StackLabel.name: "shop"], data: [1])
+            try await engine.call(.post, ["secrets", "create"], json: other)
+            try await engine.editSettings(of: "shop") { $0.labels = ["team": "red"] }
+            await #expect(throws: (any Error).self) { try await users.deploy("shop", text, as: "red") }
+            try await TeamLabels(
+                api: ClusterAPI(store: cluster.store, proposer: cluster.proposer, operations: cluster.members) { start }
+            ).round()
+            #expect(users.snapshot.named(Secret.self, "other").first?.spec.labels == other.labels)
+            try await users.deploy("shop", text.replacing("app:1", with: "app:2"), as: "red")
+            #expect(try users.spec("shop_web").pinnedImage.tag == "2")
+        }
+    }
 }

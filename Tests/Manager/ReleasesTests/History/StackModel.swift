@@ -31,8 +31,6 @@ struct StackModel {
     private(set) var hasJustFailed = false
     /// Whether the managers have the sources of failed deployments. A restore brings back only the one in force.
     private var hasFailedSources = false
-    /// Who reaches its host, if somebody has set that by hand and no release has changed it since.
-    private(set) var audienceByHand: Audience?
     /// The values that people have set by hand. No other step uses them.
     private var valuesByHand: Set<String> = []
     /// The override, while no definition is in force.
@@ -86,8 +84,6 @@ struct StackModel {
         }
         if step.isRelease, ending != .buildFailed { hasJustFailed = false }
         if case .deploy(let source) = step { lastSource = source }
-        if case .protectByHand = step { audienceByHand = after.audience }
-        if audienceByHand != after.audience { audienceByHand = nil }
         guard ending == .done else { return noteFailure(of: step, ending) }
         var definition = inForce ?? restored
         switch step {

@@ -15,8 +15,6 @@ extension StepJudge {
         let widest =
             switch step {
             case .protectByHand(let audience): audience ?? .everybody
-            // The upgrade of a template keeps changes by hand, as an edit does.
-            case .deploy where isDone && model.way == .template: max(defined, model.audienceByHand ?? defined)
             case .deploy where isDone: defined
             case .deploy: max(present, inForce)
             case .restore where model.isHalfDeployed: max(present, inForce)
