@@ -11,7 +11,7 @@ extension SettingTable {
         services.deploy.update_config services.blkio_config services.cpu_count services.cpu_percent
         services.cpu_period services.cpu_quota services.cpu_shares services.cpus services.cpuset
         services.mem_limit services.mem_reservation services.mem_swappiness services.memswap_limit
-        services.pids_limit services.shm_size x-martlet.update_files
+        services.pids_limit services.shm_size x-martlet.timeout x-martlet.update_files
         """: .harmless,
         """
         services.command services.entrypoint services.environment services.healthcheck services.hostname
