@@ -20,6 +20,8 @@ struct HandoverRule {
     /// Its slot needs no task that serves, or it is not that task.
     private func isUnwanted(_ task: ClusterTask, _ service: Service) -> Bool {
         if service.spec.isStopped || service.isAsleep || service.spec.isJob || !service.serves(task) { return true }
+        // A rollback has taken back a one-time service.
+        if service.isRestored == true { return true }
         if let main = task.mainTask {
             return after.get(ClusterTask.self, main.id).map { $0.desiredState > .running || $0.status.state.isTerminal }
                 ?? true

@@ -31,7 +31,8 @@ import Testing
              "TmpfsOptions": {"SizeBytes": 1048576, "Mode": 448}, "ImageOptions": {"Subpath": "i"},
              "BindOptions": {"Propagation": "rslave", "NonRecursive": true, "CreateMountpoint": true,
                              "ReadOnlyNonRecursive": true, "ReadOnlyForceRecursive": true},
-             "VolumeOptions": {"NoCopy": true, "Labels": {"a": "1"}, "Subpath": "s", "Seed": {"Image": "i:1", "File": "f"},
+             "VolumeOptions": {"NoCopy": true, "Labels": {"a": "1"}, "Subpath": "s",
+                               "Seed": {"Image": "i:1", "File": "f", "Updates": true},
                                "DriverConfig": {"Name": "d", "Options": {"b": "2"}}}}
             """)
         container.mounts = [mount, mount]

@@ -58,7 +58,7 @@ struct DatabaseSuccessionTests {
         var test = try FolderWorld()
         try add("db", to: &test)
         let home = try #require(test.world.nodes("db").first)
-        try test.world.set(home, .pause)
+        try test.world.set(home, .drain)
         try test.world.updateService("db") { $0.taskTemplate.containerSpec?.mounts = nil }
         try test.settle()
         let wanted = test.world.snapshot.tasks(ofService: "db").filter { $0.desiredState <= .running }
