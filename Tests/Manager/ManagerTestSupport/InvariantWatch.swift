@@ -143,7 +143,7 @@ struct InvariantWatch {
         // Its volume is restored.
         if before.operations.contains(where: { !$0.phase.isOver && $0.stops(global: task, before) }) { return true }
         guard task.status.state.isOnNode, let service = before.get(Service.self, task.serviceID) else { return true }
-        if service.spec.isStopped { return true }
+        if service.spec.isStopped || service.isRestored == true { return true }
         guard let node = task.nodeID.flatMap({ before.get(Node.self, $0) }) else { return true }
         guard node.status.state == .ready, node.isActive else { return true }
         // What ran before it has failed.

@@ -94,7 +94,7 @@ extension SettingTable {
     package static let stackSettings = SettingTable([
         "StackSettings.version StackSettings.createdAt StackSettings.updatedAt StackSettings.claimant StackSettings.owner":
             .harmless,
-        "StackSettings.keptForVolumes": .harmless,
+        "StackSettings.keptForVolumes StackSettings.grantedNetworks": .harmless,
         "StackSettings.id StackSettings.preview": .init(.claims, preview: .adapt),
         "StackSettings.labels": .init(.claims),
         "StackSettings.variables": .init(.runsCommand, preview: .drop),
