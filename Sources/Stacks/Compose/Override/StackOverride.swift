@@ -153,6 +153,20 @@ public struct StackOverride: Codable, Sendable, Equatable {
         commandValues.filter { $0.path == path }.map(\.service)
     }
 
+    /// The names of the labels that it sets, by the names of the services in the files. These services need not exist.
+    public var labelNames: [String: Set<String>] {
+        var names: [String: Set<String>] = [:]
+        for node in (try? Self.documents(in: text)) ?? [] {
+            for (name, service) in Setting(unread: node, in: Self.file)["services"]?.fields?.entries ?? [] {
+                for case let labels? in [service["labels"], service["deploy"]?["labels"]] {
+                    let listed = (labels.list ?? []).compactMap(\.text).map { String($0.cut(byte: "=").before) }
+                    names[name, default: []].formUnion(listed + (labels.fields?.keys ?? []))
+                }
+            }
+        }
+        return names
+    }
+
     private func parts() throws(ComposeError) -> (own: String, written: Setting) {
         let (own, rest) = text.cut(bytes: Self.marker)
         let empty = Setting(.fields(Fields()), at: Place(file: Self.file, line: 1))

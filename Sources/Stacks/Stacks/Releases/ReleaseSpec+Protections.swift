@@ -99,7 +99,11 @@ extension ReleaseSpec {
         let (running, definitions) = (
             RouteProtections(running: present), (former.definedProtections, definedProtections)
         )
-        changeServices(beside: present) { running.keep(in: &$0, beside: $1, definitions: definitions) }
+        let overridden = override?.labelNames ?? [:]
+        changeServices(beside: present) { specs, others in
+            running.keep(in: &specs, beside: others, definitions: definitions)
+            running.keep(overridden: overridden, of: definitions.0, in: &specs, beside: others)
+        }
     }
 
     /// The services from before an edit may have ports that a replaced release had opened, and that are closed by now.

@@ -52,6 +52,14 @@ struct ProtectedRoute {
         kind == .login && route.options.forwardAuth != nil ? "forward-auth" : kind.rawValue
     }
 
+    /// Whether a label of this name can give it this kind of protection.
+    func takes(_ kind: RouteProtection.Kind, from name: String) -> Bool {
+        guard let label else {
+            return name.hasPrefix(bytes: "traefik.") && name.lowercased().split(byte: ".").contains("middlewares")
+        }
+        return kind.options.contains { name == "\(label).\($0)" }
+    }
+
     /// The same route on another host.
     func moved(to host: RouteHost) -> ProtectedRoute {
         var moved = route

@@ -20,6 +20,25 @@ extension RouteProtections {
         }
     }
 
+    /// Keeps the protections that an override gives to a service whose route has passed to another service or label. The definition
+    /// lacks them from then on, although nobody has removed them.
+    ///
+    /// - Parameters:
+    ///   - labels: the names of the labels that the override sets, by the names of the services within the stack.
+    ///   - former: the definition in force.
+    package func keep(
+        overridden labels: [String: Set<String>], of former: RouteProtections, in specs: inout [ServiceSpec],
+        beside others: [ServiceSpec]
+    ) {
+        guard !labels.isEmpty else { return }
+        closeGaps(in: &specs, beside: others, onlyIfStricter: true) { gap in
+            guard gap.kind != .middleware || gap.weaker.protection().isOpen, let old = former.serving(gap.origin),
+                (old.serviceKey, old.label ?? "") != (gap.weaker.serviceKey, gap.weaker.label ?? "")
+            else { return false }
+            return labels[old.serviceKey, default: []].contains { old.takes(gap.kind, from: $0) }
+        }
+    }
+
     /// Gives the services these protections wherever their own are weaker.
     ///
     /// - Parameter cause: a definition that has replaced this one. Only the protections that it has changed are then restored.

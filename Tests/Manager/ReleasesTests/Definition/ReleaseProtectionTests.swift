@@ -48,6 +48,34 @@ import Testing
         }
     }
 
+    @Test(arguments: StackUsers.Way.allCases, [false, true])
+    func protectionFromTheOverrideSurvivesTheRenamingOfItsService(way: StackUsers.Way, isFile: Bool) async throws {
+        func files(service: String, labels: String) -> String {
+            "services: {\(service): {image: 'app:1', deploy: {replicas: 0, labels: {martlet.route: 'shop.test:80', \(labels)}}}}"
+        }
+        try await StackUsers.run { users in
+            try await users.deploy("shop", files(service: "web", labels: "\(Self.label): 10.0.0.0/8"), by: way)
+            try await users.edit("shop") { override in
+                guard isFile else { return try override.set(["deploy", "labels", Self.label], of: "web", to: "10.1.0.0/16") }
+                override.edit("services: {web: {deploy: {labels: ['\(Self.label)=10.1.0.0/16']}}}")
+            }
+            for _ in 1...2 {
+                let renamed = files(service: "front", labels: "\(Self.label): 10.0.0.0/8")
+                #expect(try await users.deploy("shop", renamed, by: way).hazards.isEmpty)
+                #expect(try users.spec("shop_front").labels?[Self.label] == "10.1.0.0/16")
+            }
+        }
+    }
+
+    @Test func renamedServiceLosesAProtectionThatOnlyItsFilesHad() async throws {
+        try await StackUsers.run { users in
+            try await users.deploy("shop", files(allow: "10.0.0.0/8"))
+            try await users.edit("shop") { try $0.set(["deploy", "labels", "tier"], of: "web", to: "a") }
+            try await users.deploy("shop", files(allow: nil).replacing("  web:", with: "  front:"))
+            #expect(try users.spec("shop_front").labels?[Self.label] == nil)
+        }
+    }
+
     @Test(arguments: [nil, "0.0.0.0/0"])
     func failedReleaseLeavesNoRouteOpen(allow: String?) async throws {
         let site = try await ReleaseCluster()
