@@ -13,6 +13,8 @@ struct CommitDeployment {
     var pulls = false
     /// See `ReleaseSpec.keepsChanges`.
     var keepsChanges = false
+    /// See `ReleaseSpec.variableUndo`.
+    var variableUndo: VariableUndo?
     /// The command's arguments, which may have `--yes`.
     var arguments = Arguments(path: [])
 
@@ -169,6 +171,7 @@ struct CommitDeployment {
         if keepsChanges, releases.lastComplete != nil, releases.inForce?.source == source {
             release.keepsChanges = true
         }
+        release.restoreOnFailure(variableUndo)
         release.source = source
         release.reason = reason
         release.basis = ReleaseSpec.Basis(settings.stack, newest: releases.last)

@@ -10,6 +10,8 @@ struct StackRevision {
     /// The command's arguments, with `--plan`, `--yes` and the options of `ConvergenceWait`.
     let arguments: Arguments
     let session: Session
+    /// For variables that are already stored.
+    var undo: VariableUndo?
 
     /// Deploys the stack with edited settings, or with `--plan` shows what that would change.
     ///
@@ -29,6 +31,7 @@ struct StackRevision {
                 throw Failure("\(error)")
             }
             release.timeoutNanoseconds = timeout ?? release.timeoutNanoseconds
+            release.restoreOnFailure(undo)
             let deployment = StackDeployment(release, files: .none, arguments)
             guard !isPlan else {
                 try await deployment.plan(in: session)

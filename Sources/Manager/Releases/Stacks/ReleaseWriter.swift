@@ -133,6 +133,7 @@ struct ReleaseWriter: Sendable {
         spec.restored = restores ? spec.restored ?? [] : nil
         spec.replacedSpecs = nil
         spec.incomplete = nil
+        if let undo = spec.variableUndo, !mayApply(undo) { spec.variableUndo = nil }
         guard let basis = try snapshot.basis(of: stack) else { return }
         let former = basis.spec
         spec.avoidWithdrawnImages(since: basis, present: snapshot.services(of: stack))
@@ -145,6 +146,15 @@ struct ReleaseWriter: Sendable {
         spec.keptSource = former.keptSource
         spec.override = former.override
         spec.variableUse = former.variableUse
+    }
+
+    /// Whether the caller could store the restored variables now. The leader checks no rights when the release fails.
+    private func mayApply(_ undo: VariableUndo) -> Bool {
+        var trial = Transaction(api.snapshot, at: api.now())
+        guard api.proposer.reaches(level: CommandLevel.variableUse),
+            let restored = trial.snapshot.settings(of: stack, after: undo)
+        else { return false }
+        return (try? StackSettingsRoutes.store(restored, request, api, in: &trial)) != nil
     }
 
     private func warnings(about release: StackRelease, _ spec: ReleaseSpec) -> [String] {

@@ -96,7 +96,8 @@ enum StackSettingsRoutes {
         return answer
     }
 
-    private static func store(
+    /// Stores settings that a caller has sent, if its rights allow the changes.
+    static func store(
         _ sent: StackSettings, _ request: HTTPRequest, _ api: ClusterAPI, in transaction: inout Transaction
     ) throws {
         let view = try AccessView(transaction.snapshot, for: request)

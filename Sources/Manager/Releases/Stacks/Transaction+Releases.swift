@@ -23,6 +23,14 @@ enum ReleaseDataStep {
 }
 
 extension Snapshot {
+    /// The record of a stack once a failed release has restored its variables; nil if that changes nothing or exceeds a limit.
+    func settings(of stack: String, after undo: VariableUndo) -> StackSettings? {
+        guard let stored = get(StackSettings.self, stack) else { return nil }
+        var restored = stored
+        undo.apply(to: &restored.variables, wasReleased: true)
+        return restored == stored || (try? restored.validate()) == nil ? nil : restored
+    }
+
     /// Refuses to start or remove anything in a stack while a rollback replaces its data.
     func refuseWhileRestoring(_ stack: String) throws(Refusal) {
         let underWay = indexed(StackRelease.self, by: ReleaseIndex.underWay, ReleaseIndex.underWay)
@@ -171,6 +179,11 @@ extension Transaction {
             release.failure = "\(failure)\n\(result). Run '\(release.dataRollbackCommand)' again."
         }
         if state != .replaced, let note = try closeRoutes(after: release) { release.failure?.append("\n\(note)") }
+        if state == .failed, let undo = (try? snapshot.spec(of: release))?.variableUndo,
+            let restored = snapshot.settings(of: release.stack, after: undo)
+        {
+            try put(restored)
+        }
         try put(release)
         if state != .replaced { try announce(release) }
         try DataRollbackStep.cancelHeld(by: release, in: &self)

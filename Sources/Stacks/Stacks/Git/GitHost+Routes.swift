@@ -122,11 +122,15 @@ extension GitHost {
     }
 
     /// Deploys the commit that runs once more. The child chooses it when the pushes before it have ended.
+    ///
+    /// The body is empty, or a `VariableUndo`.
     private func rebuild(_ request: HTTPRequest) async throws -> HTTPResponse {
         let (stack, caller) = try await open(request)
+        let undo = try await request.body.collect(upTo: 2 * StackSettings.Limits.bytes)
         let options =
             ["--running", "--reason", request.query["reason"] == "env" ? "env" : "rebuild"]
             + ["no-cache", "pull"].filter { request.query.flag($0) }.map { "--" + $0 }
+            + (undo.isEmpty ? [] : ["--restore-variables"])
         let releases = try await engine(as: caller).releases(of: stack)
         let commit = (releases.current ?? releases.last)?.source?.commit
         // The child says so if no manager has the commit.
@@ -139,7 +143,8 @@ extension GitHost {
         let upstream = followed?.deployed?.contains(commit ?? "") == true ? followed : nil
         let output = start(
             Self.clusterctl(["git", "deploy"] + options + ["--", stack]), for: stack, as: caller, upstream: upstream
-        ) { _ in
+        ) {
+            if !undo.isEmpty { try await $0.write(undo) }
         } onEnd: {
             $0 == .exited(0) ? Array(Self.successMark.utf8) : []
         }

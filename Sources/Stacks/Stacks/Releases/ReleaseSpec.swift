@@ -124,6 +124,8 @@ package struct ReleaseSpec: Codable, Sendable {
     package var unresolved: [String]?
     /// The values of the variables that it has. The API never shows them. Needs `CommandLevel.variableUse`.
     package var variableUse: VariableUse?
+    /// The stored change of variables that it deploys. The API never shows it. Needs `CommandLevel.variableUse`.
+    package var variableUndo: VariableUndo?
 
     /// The release as the API shows it to those who may read the stack.
     package var shown: ReleaseSpec {
@@ -132,6 +134,7 @@ package struct ReleaseSpec: Codable, Sendable {
         spec.compose = nil
         spec.keptSource = nil
         spec.variableUse = nil
+        spec.variableUndo = nil
         spec.replacedSpecs = nil
         // It may have the content of secrets.
         spec.override = nil
@@ -284,6 +287,7 @@ package struct ReleaseSpec: Codable, Sendable {
         case keptSource = "KeptSource"
         case variableNames = "VariableNames"
         case variableUse = "VariableUse"
+        case variableUndo = "VariableUndo"
         case keepsChanges = "KeepsChanges"
         case defined = "Defined"
         case restored = "Restored"

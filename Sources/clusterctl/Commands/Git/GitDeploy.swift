@@ -21,6 +21,7 @@ enum GitDeploy: Command {
             .value("branch", "NAME", "Branch to record in the release"),
             .value("reason", "TEXT", "Action to record in the release (default push)"),
             .flag("running", "Deploy the commit that the stack runs, as 'clusterctl stack rebuild' has a manager do"),
+            .flag("restore-variables", "With --running: after a failure, take back the change of variables that a manager writes to standard input"),
             .flag("preview", "With --branch: deploy the commit as the preview of that branch"),
             .flag("hook", "Read the branches of a push from standard input, as git's pre-receive hook"),
             Hazards.option,
@@ -43,7 +44,11 @@ enum GitDeploy: Command {
         guard settings.preview == nil else {
             throw Failure("\(stack) is a preview", hint: "Push its branch to deploy it.")
         }
-        guard !arguments.flag("running") else { return try await deployRunningCommit(of: stack, deployment) }
+        if arguments.flag("running") {
+            guard arguments.flag("restore-variables") else { return try await deployRunningCommit(of: stack, deployment) }
+            let input = try Upload(path: "-").bytes(upTo: 2 * StackSettings.Limits.bytes)
+            return try await deploy(variables: try JSON.decode(VariableUndo.self, from: input), of: stack, deployment)
+        }
         let name = arguments.positionals.dropFirst().first ?? "HEAD"
         guard let commit = await deployment.git.commit(name) else {
             throw Failure("there is no commit \(name) here", hint: "Run the command in a git repository.")
@@ -55,6 +60,20 @@ enum GitDeploy: Command {
         }
         try await deployment.withPreview(of: branch, in: settings) {
             try await deployment.run(as: $0) { _, _ in source }
+        }
+    }
+
+    /// Deploys changed variables. The client that has stored them may be gone when a build or the release fails.
+    private static func deploy(variables undo: VariableUndo, of stack: String, _ given: CommitDeployment) async throws {
+        var deployment = given
+        deployment.variableUndo = undo
+        let engine = deployment.session.engine
+        let newest = try await engine.releases(of: stack).last?.number
+        do { try await deployRunningCommit(of: stack, deployment) } catch {
+            if let releases = try? await engine.releases(of: stack), releases.last?.number == newest {
+                _ = try? await engine.editSettings(of: stack) { undo.apply(to: &$0.variables, wasReleased: false) }
+            }
+            throw error
         }
     }
 

@@ -84,6 +84,31 @@ import Testing
         }
     }
 
+    @Test(arguments: [false, true]) func leaderRestoresTheVariablesOfAFailedRelease(fails: Bool) async throws {
+        try await StackUsers.run { users in
+            for name in ["KEY", "GONE", "LATER"] { try await users.store(name, "old") }
+            try await users.deploy("shop", Self.compose)
+            let former = try await users.shopSettings.stack.variables
+            for name in ["KEY", "LATER", "ADDED"] { try await users.store(name, "new") }
+            try await users.store("GONE", nil)
+            try await users.store("PASSWORD", "new", isSecret: true)
+            let engine = users.site.engine()
+            // Without a planner, a service with a replica never runs.
+            var release = try await engine.edit(of: "shop", reason: "env") {
+                $0.override?.edit("services: {web: {user: a, deploy: {replicas: \(fails ? 1 : 0)}}}")
+            }
+            release.restoreOnFailure(VariableUndo(from: former, to: try await users.shopSettings.stack.variables))
+            release.timeoutNanoseconds = 100_000_000
+            try await engine.call(.post, EngineClient.releases(of: "shop"), json: release)
+            #expect(try await engine.spec(of: try #require(users.site.releases.last)).variableUndo == nil)
+            try await users.store("LATER", "newer")
+            try await users.site.lead()
+            let rest = fails ? ["KEY": "old", "GONE": "old"] : ["KEY": "new", "ADDED": "new"]
+            let values = try await users.shopSettings.stack.variables.mapValues(\.value)
+            #expect(values == rest.merging(["LATER": "newer", "PASSWORD": "new"]) { $1 })
+        }
+    }
+
     @Test func readersOfAReleaseSeeNoDigests() async throws {
         try await StackUsers.run { users in
             try await users.store("KEY", "short", isSecret: true)

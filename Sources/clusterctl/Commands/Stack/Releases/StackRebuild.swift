@@ -17,8 +17,11 @@ enum StackRebuild: Command {
     }
 
     /// Has the manager deploy the commit, and prints its output.
-    static func run(_ stack: String, query: [(String, String?)], _ session: Session) async throws {
-        let response = try await session.engine.open(.post, ["git", stack, "rebuild"], query: query)
+    ///
+    /// - Parameter undo: what the manager does with the variables after a failure.
+    static func run(_ stack: String, query: [(String, String?)], undo: VariableUndo? = nil, _ session: Session) async throws {
+        let response = try await session.engine.open(
+            .post, ["git", stack, "rebuild"], query: query, body: HTTPBody(try undo.map { try JSON.encode($0) } ?? []))
         var lines = LineSplitter()
         for try await piece in response.body {
             let text = lines.feed(piece).map { String(decoding: $0, as: UTF8.self) + "\n" }.joined()

@@ -58,8 +58,9 @@ struct VariableChange {
             }
             try await session.engine.editSettings(of: stack, editVariables)
         }
-        do { try await release(changesOverride: changesOverride) } catch {
-            await restore(former.stack.variables, from: edited.stack.variables)
+        let undo = VariableUndo(from: former.stack.variables, to: edited.stack.variables)
+        do { try await release(changesOverride: changesOverride, undo) } catch {
+            if let undo { await restore(former.stack.variables, by: undo) }
             throw error
         }
         try await warnOfUnused()
@@ -67,38 +68,37 @@ struct VariableChange {
 
     private var isPushed: Bool { releases.inForce?.source != nil }
 
-    private func release(changesOverride: Bool) async throws {
+    private func release(changesOverride: Bool, _ undo: VariableUndo?) async throws {
         guard !editsTemplate else { return try await revision.run(reason: "env", edit: edit) }
         let isEdit = changesOverride || appliesToFiles
-        if isEdit { try await revision.run(reason: "env", edit: editOverride) }
+        if isEdit {
+            try await StackRevision(stack: stack, arguments: arguments, session: session, undo: undo)
+                .run(reason: "env", edit: editOverride)
+        }
         var rebuilds = isReleased && isPushed && receivers.isEmpty
         if isPushed, arguments.flag("apply"), !rebuilds {
             rebuilds = try await !session.engine.settings(of: stack).pendingVariables.isEmpty
         }
         if rebuilds {
-            try await StackRebuild.run(stack, query: [("reason", "env")], session)
+            // After an edit, the definition in force has the change.
+            try await StackRebuild.run(stack, query: [("reason", "env")], undo: isEdit ? nil : undo, session)
         } else if !isEdit {
             session.console.line("Stored. \(try await outlook())")
         }
     }
 
-    /// Takes the stored change back after a failure, unless a release with it runs or goes on.
-    private func restore(_ former: [String: StackSettings.Variable], from new: [String: StackSettings.Variable]) async {
-        guard former != new, isReleased else { return }
+    /// Takes the stored change back after a failure, unless a release with it runs or goes on. The leader does so only if
+    /// there was a release.
+    private func restore(_ former: [String: StackSettings.Variable], by undo: VariableUndo) async {
+        guard isReleased else { return }
         do {
             let later = try await session.engine.releases(of: stack).filter { $0.number > releases.last?.number ?? 0 }
             // A rollback has the number of an earlier release as its origin.
             if !later.contains(where: { $0.origin == $0.number && ($0.isUnderWay || $0.state == .done) }) {
-                // Tasks may have written data that depends on a new secret.
-                let kept = values.map(\.name).filter {
-                    !later.isEmpty && former[$0] == nil && new[$0]?.isSecret == true
+                try await session.engine.editSettings(of: stack) {
+                    undo.apply(to: &$0.variables, wasReleased: !later.isEmpty)
                 }
-                try await session.engine.editSettings(of: stack) { settings in
-                    for name in values.map(\.name) + removed
-                    where !kept.contains(name) && settings.variables[name] == new[name] {
-                        settings.variables[name] = former[name]
-                    }
-                }
+                let kept = later.isEmpty ? [] : undo.newSecrets
                 let exception = kept.isEmpty ? "" : ", except for the new \(kept.joined(separator: ", "))"
                 return session.console.warn(
                     "The variables are as before\(exception). --no-release stores a change without deploying it")
