@@ -34,10 +34,8 @@ struct VolumeRenewal {
     /// Adds the request to a service, which replaces its tasks. A job gets new volumes for each run in any case.
     func apply(to spec: inout ServiceSpec) {
         let program = ServiceProgram(spec)
-        guard !program.isDatabase, !program.namesServer, !spec.isJob, var container = spec.taskTemplate.containerSpec
-        else { return }
-        container.labels = (container.labels ?? [:]).merging([ContainerSpec.renewalLabel: id]) { $1 }
-        spec.taskTemplate.containerSpec = container
+        guard !program.isDatabase, !program.namesServer, !spec.isJob else { return }
+        spec.renewal = id
     }
 
     /// Adds the request to the services that are known to have anonymous volumes, and leaves the tasks of the others

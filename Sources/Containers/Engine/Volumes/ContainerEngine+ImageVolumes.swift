@@ -16,7 +16,13 @@ extension ContainerEngine {
         /// `REQUEST ARRIVAL`: the last `ContainerSpec.renewalLabel` that the volume has seen, and its `arrivedBy` at
         /// that time.
         static let renewal = "martlet.volume.renewal"
+        /// `REQUEST VOLUME INODE FILLED`: the last renewal, the volume and the directory that have the data from before it, and the
+        /// value of `filled` for that data.
+        static let previous = "martlet.volume.previous"
     }
+
+    /// Precedes an ID in `ContainerSpec.renewalLabel` when a rollback takes that renewal back.
+    private static let undoPrefix = "undo-"
 
     /// Compares the anonymous volumes of a new container with its image. Call it before they are filled.
     ///
@@ -41,9 +47,12 @@ extension ContainerEngine {
     }
 
     /// Empties the anonymous volumes for which the image has files, once for each request. Their data becomes a volume
-    /// that is set aside.
+    /// that is set aside. A request that takes a renewal back returns that data.
     func renewAnonymousVolumes(of record: ContainerRecord) async throws {
-        for name in await renewableMounts(of: record).compactMap(\.volumeName) {
+        let undone = record.specification.labels[ContainerSpec.renewalLabel]?.after(bytes: Self.undoPrefix)
+            .map { Self.shortDigest(String($0)) }
+        for mount in await renewableMounts(of: record) {
+            guard let name = mount.volumeName else { continue }
             await volumes.locks.enter(name)
             defer { volumes.locks.leave(name) }
             guard let volume = volumes.volume(name), containerVolumes.holds[name] == nil else { continue }
@@ -52,14 +61,24 @@ extension ContainerEngine {
             // Data that a restore has brought here may be older than the request, and must stay.
             let hasArrived = String(seen?.cut(byte: " ").after ?? "") != volume.arrivedBy ?? ""
             let files = Self.comparedFiles(of: volume, record)
-            let renews = Self.request(of: record) != nil && seen != mark && !hasArrived && files != nil
-            if renews { try await setDataAside(of: volume) }
-            try await volumes.relabel(name) { labels in
-                labels[Label.renewal] = mark
-                guard renews else { return }
-                labels[Label.filled] = files
-                labels[VolumeLabel.outdated] = nil
+            var labels = volume.labels
+            labels[Label.renewal] = mark
+            if let request = Self.request(of: record), seen != mark, !hasArrived,
+                undone.map({ seen?.hasPrefix(bytes: $0) == true }) ?? true
+            {
+                if let undone, let filled = try await returnData(of: volume, before: undone) {
+                    labels[Label.filled] = filled
+                    labels[Label.previous] = nil
+                    labels[VolumeLabel.outdated] =
+                        files == nil || files == filled ? nil : "\(volume.owner ?? ""):\(mount.target)"
+                } else if files != nil, undone == nil || files != labels[Label.filled] {
+                    let aside = try await setDataAside(of: volume)
+                    labels[Label.previous] = "\(request) \(aside) \(try inode(of: aside)) \(labels[Label.filled] ?? "")"
+                    labels[Label.filled] = files
+                    labels[VolumeLabel.outdated] = nil
+                }
             }
+            try await volumes.relabel(name) { $0 = labels }
         }
     }
 
@@ -95,17 +114,48 @@ extension ContainerEngine {
         }
     }
 
-    /// The two volumes exchange their directories. So the data belongs to a volume at any moment, and a running task
-    /// keeps its files.
-    private func setDataAside(of volume: Volume) async throws {
+    /// - Returns: the name of the volume that has the data now.
+    private func setDataAside(of volume: Volume) async throws -> String {
         let aside = volumes.aside(volume, as: .replaced, at: time.wall)
         try await containerVolumes.install(aside, from: nil)
-        let (data, other) = (volumes.local.data(volume.name), volumes.local.data(aside.name))
+        try await exchangeData(of: volume.name, with: aside.name)
+        return aside.name
+    }
+
+    /// Gives a volume the data that it had before a renewal. The volume that was set aside keeps the later data.
+    ///
+    /// - Returns: the value of `Label.filled` for that data; nil if it is gone or in use.
+    private func returnData(of volume: Volume, before request: String) async throws -> String? {
+        let words = (volume.labels[Label.previous] ?? "").words.map(String.init)
+        guard words.count >= 3, words[0] == request, words[1] != volume.name else { return nil }
+        let (aside, directory, filled) = (words[1], words[2], words.dropFirst(3).first ?? "")
+        // The daemon may have stopped between the exchange and the change of the labels.
+        if try inode(of: volume.name) == directory { return filled }
+        await volumes.locks.enter(aside)
+        defer { volumes.locks.leave(aside) }
+        guard volumes.volume(aside) != nil, containerVolumes.holds[aside] == nil,
+            containerVolumes.users(of: aside).isEmpty, (try? inode(of: aside)) == directory
+        else { return nil }
+        try await exchangeData(of: volume.name, with: aside)
+        return filled
+    }
+
+    /// The two volumes exchange their directories. So the data belongs to a volume at any moment, and a running task
+    /// keeps its files.
+    private func exchangeData(of name: String, with otherName: String) async throws {
+        let (data, other) = (volumes.local.data(name), volumes.local.data(otherName))
         try await runOnThread(named: "volume") {
             // 2 is RENAME_EXCHANGE.
             try checked(cl_renameat2(AT_FDCWD, data, AT_FDCWD, other, 2), "renameat2", data)
             try Files.syncDirectory(Files.parent(of: data))
         }
+    }
+
+    private func inode(of volume: String) throws -> String {
+        let path = volumes.local.data(volume)
+        var status = stat()
+        try checked(stat(path, &status), "stat", path)
+        return "\(status.st_ino)"
     }
 
     /// Nil if the root has no files at the path.
@@ -125,8 +175,10 @@ extension ContainerEngine {
     private static func imageName(of record: ContainerRecord) -> String { String(record.image.description.suffix(16)) }
 
     private static func request(of record: ContainerRecord) -> String? {
-        record.specification.labels[ContainerSpec.renewalLabel].map { Digest.hex(Digest.sha256($0).prefix(8)) }
+        record.specification.labels[ContainerSpec.renewalLabel].map(shortDigest)
     }
+
+    private static func shortDigest(_ request: String) -> String { Digest.hex(Digest.sha256(request).prefix(8)) }
 
     /// Nil for a volume that has neither seen a request nor come from elsewhere.
     private static func renewalMark(of volume: Volume, _ record: ContainerRecord) -> String? {

@@ -133,6 +133,7 @@ struct ReleaseWriter: Sendable {
         spec.restored = restores ? spec.restored ?? [] : nil
         spec.replacedSpecs = nil
         spec.incomplete = nil
+        spec.renewal = restores ? spec.newRenewal(among: snapshot.services(of: stack)) : nil
         if let undo = spec.variableUndo, !mayApply(undo) { spec.variableUndo = nil }
         guard let basis = try snapshot.basis(of: stack) else { return }
         let former = basis.spec

@@ -54,6 +54,10 @@ extension Snapshot {
             let main = groups.main(of: service.id).flatMap { get(Service.self, $0) } ?? service
             if hasMoved(main, since: target, earlier) { rollback.keepSentFiles(of: service.spec) }
         }
+        // A failed edit returns to what earlier failures have left.
+        let withdrawn = failed?.keepsChanges == true ? [failed] : try releases.unfinished.map(spec(of:))
+        let renewals = withdrawn.compactMap { $0?.renewal }
+        rollback.takeBackFiles(of: present, withdrawn: Set(renewals), isAutomatic: failed != nil)
         rollback.keepAllProtections(of: present, isAutomatic: failed != nil, undoing: failed)
         return rollback
     }

@@ -19,7 +19,34 @@ extension ServiceSpec {
     public mutating func keepRecords(of other: ServiceSpec?) {
         let images = [self, other].map { PinnedImage($0?.taskTemplate.containerSpec?.image ?? "").familiarName }
         labels?[Stack.sourcesLabel] = images[0] == images[1] ? other?.labels?[Stack.sourcesLabel] : nil
-        let renewal = other?.taskTemplate.containerSpec?.labels?[ContainerSpec.renewalLabel]
-        taskTemplate.containerSpec?.labels?[ContainerSpec.renewalLabel] = renewal
+        renewal = other?.renewal
+        if let other { updateSeeds(like: other, withOtherImages: false) }
+    }
+
+    /// The value of `ContainerSpec.renewalLabel`.
+    public var renewal: String? {
+        get { taskTemplate.containerSpec?.labels?[ContainerSpec.renewalLabel] }
+        set {
+            guard newValue != renewal else { return }
+            var labels = taskTemplate.containerSpec?.labels ?? [:]
+            labels[ContainerSpec.renewalLabel] = newValue
+            taskTemplate.containerSpec?.labels = labels
+        }
+    }
+
+    /// Sets `VolumeSeed.updates` for the volumes that have it in another spec.
+    ///
+    /// - Parameter withOtherImages: whether it also does so where that changes the files of the volume.
+    public mutating func updateSeeds(like other: ServiceSpec, withOtherImages: Bool) {
+        let updated = (other.taskTemplate.containerSpec?.mounts ?? []).filter {
+            $0.volumeOptions?.seed?.updates == true
+        }
+        for (index, mount) in (taskTemplate.containerSpec?.mounts ?? []).enumerated() {
+            guard let own = mount.volumeOptions?.seed, own.image != nil, own.file == nil,
+                let seed = updated.first(where: { $0.source == mount.source })?.volumeOptions?.seed,
+                withOtherImages || own.image == seed.image
+            else { continue }
+            taskTemplate.containerSpec?.mounts?[index].volumeOptions?.seed?.updates = true
+        }
     }
 }

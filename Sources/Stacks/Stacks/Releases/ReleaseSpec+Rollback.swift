@@ -3,6 +3,9 @@ import Compose
 package import Model
 
 extension ReleaseSpec {
+    /// Precedes an ID in `ContainerSpec.renewalLabel` to have the nodes take that renewal back.
+    private static let renewalUndoPrefix = "undo-"
+
     /// The release that returns a stack to this one.
     ///
     /// - Parameters:
@@ -62,6 +65,37 @@ extension ReleaseSpec {
         }
         let own = stack.services.map(\.name)
         spared = Set(present.compactMap(\.name)).subtracting(own).subtracting(created).union(failed.spared).sorted()
+    }
+
+    /// The request for new anonymous volumes that it has not copied from the running services.
+    package func newRenewal(among present: [Service]) -> String? {
+        let known = Set(present.compactMap(\.spec.renewal))
+        return stack.services.lazy.compactMap(\.spec.renewal).first { !known.contains($0) }
+    }
+
+    /// Has the nodes take back what `--update-files` and `--renew-anon-volumes` have written to the volumes of these services.
+    ///
+    /// - Parameters:
+    ///   - withdrawn: the `renewal` of each release that has not worked.
+    ///   - isAutomatic: whether it follows a failure. It then leaves all other renewals in effect.
+    package mutating func takeBackFiles(of present: [Service], withdrawn: Set<String>, isAutomatic: Bool) {
+        let running = present.byName
+        for (index, service) in stack.services.enumerated() where !spared.contains(service.name) {
+            guard let current = running[service.name]?.spec else { continue }
+            func adjust(_ spec: inout ServiceSpec) {
+                spec.updateSeeds(like: current, withOtherImages: true)
+                guard let request = current.renewal else { return }
+                if withdrawn.contains(request) {
+                    spec.renewal = Self.renewalUndoPrefix + request
+                } else if isAutomatic {
+                    spec.renewal = request
+                }
+            }
+            adjust(&stack.services[index].spec)
+            guard var definition = defined?[service.name] else { continue }
+            adjust(&definition)
+            defined?[service.name] = definition
+        }
     }
 
     /// Keeps the files that were sent to a running service, where this release mounts read-only paths of a node.

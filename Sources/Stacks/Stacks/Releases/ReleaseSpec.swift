@@ -120,6 +120,8 @@ package struct ReleaseSpec: Codable, Sendable {
     package var replacedSpecs: [String: ServiceSpec]?
     /// See `StackRelease.incomplete`.
     package var incomplete: Int?
+    /// The ID of its own `--renew-anon-volumes`. The leader sets it. Needs `CommandLevel.seedUpdates`.
+    package var renewal: String?
     /// The services whose registry failed when it was asked for their digest; sorted. Needs `CommandLevel.imageChecks`.
     package var unresolved: [String]?
     /// The values of the variables that it has. The API never shows them. Needs `CommandLevel.variableUse`.
@@ -293,6 +295,7 @@ package struct ReleaseSpec: Codable, Sendable {
         case restored = "Restored"
         case replacedSpecs = "ReplacedSpecs"
         case incomplete = "Incomplete"
+        case renewal = "Renewal"
         case unresolved = "Unresolved"
     }
 }

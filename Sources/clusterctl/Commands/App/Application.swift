@@ -148,7 +148,9 @@ struct Application {
         }
         do {
             var deployment = given
-            if given.draft.keepsChanges == true { deployment.draft.restoreOnFailure(VariableUndo(from: former, to: wanted)) }
+            if given.draft.keepsChanges == true {
+                deployment.draft.restoreOnFailure(VariableUndo(from: former, to: wanted))
+            }
             if let releases {
                 let present = try await session.engine.settings(of: name)
                 guard present.stack.variables == wanted else { throw conflict }

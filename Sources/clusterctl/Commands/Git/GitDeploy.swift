@@ -21,7 +21,10 @@ enum GitDeploy: Command {
             .value("branch", "NAME", "Branch to record in the release"),
             .value("reason", "TEXT", "Action to record in the release (default push)"),
             .flag("running", "Deploy the commit that the stack runs, as 'clusterctl stack rebuild' has a manager do"),
-            .flag("restore-variables", "With --running: after a failure, take back the change of variables that a manager writes to standard input"),
+            .flag(
+                "restore-variables",
+                "With --running: after a failure, take back the change of variables that a manager writes to standard input"
+            ),
             .flag("preview", "With --branch: deploy the commit as the preview of that branch"),
             .flag("hook", "Read the branches of a push from standard input, as git's pre-receive hook"),
             Hazards.option,
@@ -45,7 +48,9 @@ enum GitDeploy: Command {
             throw Failure("\(stack) is a preview", hint: "Push its branch to deploy it.")
         }
         if arguments.flag("running") {
-            guard arguments.flag("restore-variables") else { return try await deployRunningCommit(of: stack, deployment) }
+            guard arguments.flag("restore-variables") else {
+                return try await deployRunningCommit(of: stack, deployment)
+            }
             let input = try Upload(path: "-").bytes(upTo: 2 * StackSettings.Limits.bytes)
             return try await deploy(variables: try JSON.decode(VariableUndo.self, from: input), of: stack, deployment)
         }

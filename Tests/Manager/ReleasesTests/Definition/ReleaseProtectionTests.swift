@@ -56,7 +56,9 @@ import Testing
         try await StackUsers.run { users in
             try await users.deploy("shop", files(service: "web", labels: "\(Self.label): 10.0.0.0/8"), by: way)
             try await users.edit("shop") { override in
-                guard isFile else { return try override.set(["deploy", "labels", Self.label], of: "web", to: "10.1.0.0/16") }
+                guard isFile else {
+                    return try override.set(["deploy", "labels", Self.label], of: "web", to: "10.1.0.0/16")
+                }
                 override.edit("services: {web: {deploy: {labels: ['\(Self.label)=10.1.0.0/16']}}}")
             }
             for _ in 1...2 {

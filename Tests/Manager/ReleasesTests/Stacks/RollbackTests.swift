@@ -82,6 +82,38 @@ struct RollbackTests {
         #expect(!world.snapshot.tasks(ofService: "shop_app").contains { $0.spec.forceUpdate == 1 })
     }
 
+    @Test(arguments: [false, true]) func rollbackTakesBackOnlyTheRenewalOfTheFailedRelease(isOwn: Bool) throws {
+        var world = try world(image: "server:1")
+        let first = try #require(world.snapshot.get(StackRelease.self, "shop.1"))
+        var failed = try world.snapshot.spec(of: first)
+        failed.stack.services[0].spec.renewal = "7"
+        if !isOwn { try world.updateService("shop_app") { $0.renewal = "7" } }
+        failed.renewal = failed.newRenewal(among: world.snapshot.services(of: "shop"))
+        try world.commit { _ = try $0.add(failed, by: author) }
+        try world.updateService("shop_app") { $0.renewal = "7" }
+        let rollback = try world.snapshot.rollback(to: first, after: failed, restores: true)
+        #expect(rollback.stack.services[0].spec.renewal == (isOwn ? "undo-7" : "7"))
+    }
+
+    @Test func rollbackUpdatesADirectoryThatALaterReleaseHasUpdated() {
+        func spec(_ image: String, updates: Bool?) -> ServiceSpec {
+            var mount = Mount(type: .volume, source: "conf", target: "/conf")
+            mount.volumeOptions = .init()
+            mount.volumeOptions?.seed = VolumeSeed(image: image)
+            mount.volumeOptions?.seed?.updates = updates
+            var container = ContainerSpec(image: "server:1")
+            container.mounts = [mount]
+            return ServiceSpec(name: "shop_app", taskTemplate: TaskSpec(containerSpec: container))
+        }
+        for updates in [nil, true] {
+            var rollback = ReleaseSpec(Stack(named: "shop"), prunes: true)
+            rollback.stack.adopt(spec("files:1", updates: nil))
+            let running = Service(id: "app", createdAt: World.start, spec: spec("files:2", updates: updates))
+            rollback.takeBackFiles(of: [running], withdrawn: [], isAutomatic: true)
+            #expect(rollback.stack.services[0].spec.taskTemplate == spec("files:1", updates: updates).taskTemplate)
+        }
+    }
+
     @Test func serviceKeepsItsSentFilesOnlyAfterAMove() throws {
         var world = try world(image: "server:1", mounts: ["data:/data", "/srv/shop/conf:/conf:ro"])
         let sent = Mount(type: .image, source: "files:1", target: "/conf", readOnly: true)

@@ -19,7 +19,9 @@ enum StackRebuild: Command {
     /// Has the manager deploy the commit, and prints its output.
     ///
     /// - Parameter undo: what the manager does with the variables after a failure.
-    static func run(_ stack: String, query: [(String, String?)], undo: VariableUndo? = nil, _ session: Session) async throws {
+    static func run(_ stack: String, query: [(String, String?)], undo: VariableUndo? = nil, _ session: Session)
+        async throws
+    {
         let response = try await session.engine.open(
             .post, ["git", stack, "rebuild"], query: query, body: HTTPBody(try undo.map { try JSON.encode($0) } ?? []))
         var lines = LineSplitter()
