@@ -34,6 +34,19 @@ extension ServiceSpec {
         }
     }
 
+    /// The spec without `renewal` and `VolumeSeed.updates`. A rollback adds these to the settings that it returns to.
+    public var withoutVolumeRequests: ServiceSpec {
+        var spec = self
+        spec.renewal = nil
+        if renewal != nil, spec.taskTemplate.containerSpec?.labels == [:] {
+            spec.taskTemplate.containerSpec?.labels = nil
+        }
+        for index in (taskTemplate.containerSpec?.mounts ?? []).indices {
+            spec.taskTemplate.containerSpec?.mounts?[index].volumeOptions?.seed?.updates = nil
+        }
+        return spec
+    }
+
     /// Sets `VolumeSeed.updates` for the volumes that have it in another spec.
     ///
     /// - Parameter withOtherImages: whether it also does so where that changes the files of the volume.

@@ -234,7 +234,8 @@ package struct ReleaseSpec: Codable, Sendable {
     package var digest: String {
         get throws {
             let parts = [
-                try JSON.encode(stack.services.map(\.spec)), try JSON.encode(stack.services.map(\.portRanges)),
+                try JSON.encode(stack.services.map(\.spec.withoutVolumeRequests)),
+                try JSON.encode(stack.services.map(\.portRanges)),
                 try JSON.encode(stack.networks), try JSON.encode(images.mapValues(\.name)),
             ]
             return Digest.hex(Digest.sha256(parts.flatMap(\.self)))
