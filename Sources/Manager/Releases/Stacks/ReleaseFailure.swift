@@ -13,6 +13,8 @@ struct ReleaseFailure {
     /// The automatic rollback that follows.
     struct Rollback {
         let origin: Int
+        /// Whether it returns to what an earlier failure has left, and not to `origin` as a whole.
+        var isPartial = false
         /// The names of the services that it leaves in their first start.
         var spared: [String] = []
     }
@@ -48,7 +50,9 @@ struct ReleaseFailure {
 
     private func outcome(of rollback: Rollback) -> [String] {
         let exception = rollback.spared.isEmpty ? "" : ", except for the first start of \(list(rollback.spared))"
-        return ["\(release.stack) returns to release \(rollback.origin)\(exception)"]
+        let target =
+            rollback.isPartial ? "its half-deployed state from before this release" : "release \(rollback.origin)"
+        return ["\(release.stack) returns to \(target)\(exception)"]
     }
 
     /// One sentence for each release that the changed services run, or else the others, and one for services that do not exist.

@@ -163,7 +163,7 @@ struct ReleaseLoop: Sendable {
         let spec = try? snapshot.spec(of: release)
         let wording = ReleaseFailure(release: release, changed: spec?.changed ?? [], snapshot: snapshot)
         let planned = spec.flatMap { snapshot.automaticRollback(of: release, $0) }
-        var outcome = planned.map { ReleaseFailure.Rollback(origin: $0.origin) }
+        var outcome = planned.map { ReleaseFailure.Rollback(origin: $0.origin, isPartial: $0.spec.incomplete != nil) }
         if let spec, spec.automatic != nil {
             // Nothing is changed before the data is saved.
             let failure = wording.text(of: failures, rollback: release.data?.savedAt == nil ? nil : outcome)

@@ -17,6 +17,7 @@ extension Snapshot {
             var spec = try? rollback(to: target, after: failed, restores: failed.restored != nil)
         else { return nil }
         if failed.keepsChanges == true, failed.restored != nil { spec.incomplete = earlier.unfinished.first?.number }
+        if failed.keepsChanges == true, spec.incomplete != nil { spec.reason = "rollback of \(release.number)" }
         return (spec, target.number)
     }
 

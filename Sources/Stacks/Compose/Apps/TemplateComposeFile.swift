@@ -101,9 +101,13 @@ struct TemplateComposeFile {
         for line in lines where !line.trimmed.isEmpty {
             let (left, value) = line.cut(byte: "=")
             let (first, second) = left.cut(byte: ":")
-            guard let value, second == nil || all.contains(String(first)) else {
+            guard let value else {
+                throw ComposeError("the label '\(line.prefix(80))' must be [SERVICE:]KEY=VALUE", at: nil)
+            }
+            if let second, !all.contains(String(first)) {
                 throw ComposeError(
-                    "the label '\(line.prefix(80))' must be [SERVICE:]KEY=VALUE. The services are \(all.joined(separator: ", "))",
+                    "the label '\(line.prefix(80))' is for a service that the template lacks. The services are \(all.joined(separator: ", ")). "
+                        + "To move the label in an upgrade, add --label \(left.prefix(80))= --label SERVICE:\(second.prefix(80))=\(value.prefix(80))",
                     at: nil)
             }
             let fitting = all.filter {

@@ -58,6 +58,11 @@ package struct OneTimeServices {
             || tasks.last?.isFinished == true && !tasks.contains { $0.status.state == .running }
     }
 
+    /// Whether the last task of a service has failed and gets no successor.
+    func hasFailedForGood(_ service: Service) -> Bool {
+        service.spec.isNeverRestarted && tasks[service.id]?.last?.status.state == .failed
+    }
+
     /// Whether a deployment runs a service again although its definition is unchanged.
     static func runsAgain(_ reading: ServiceReading) -> Bool {
         let (service, lines) = (reading.service, reading.convergence().lines)
@@ -101,6 +106,15 @@ extension EngineClient {
             tasks += try await fetch([ClusterTask].self, ["tasks"], query: [filter])
         }
         return tasks
+    }
+
+    /// The one-time services that have failed in a release and are not restarted, so that only a deployment runs them again.
+    package func failedOneTimeServices(in stack: String) async throws -> [Service] {
+        guard let basis = try await basis(of: stack), !basis.unfinished.isEmpty else { return [] }
+        let present = try await services(inStack: stack).filter { !$0.spec.isOneTimeCommand }
+        let rule = OneTimeServices(among: present, tasks: try await taskHistory(of: present))
+        let withheld = rule.withheld(in: basis)
+        return present.filter { withheld.contains($0.name ?? "") && rule.hasFailedForGood($0) }
     }
 
     /// The services whose tasks `stack restart` replaces: the named ones and those with `restart: true` for them in `depends_on`.

@@ -80,8 +80,13 @@ extension ReleaseSpec {
                 let kept = try own.applying(changesFrom: before, to: after)
                 return try SpecDifference.list(objects.naming(kept), objects.naming(written))
             }
+            // A network that the caller may not read has no name to compare.
+            let hasUnknownNetwork = (running.spec.taskTemplate.networks ?? []).contains { attachment in
+                !state.networks.contains { $0.id == attachment.target }
+            }
             return (lists.first ?? []).filter { difference in
-                (lists + [change.differences]).allSatisfy { $0.contains { $0.path == difference.path } }
+                guard !hasUnknownNetwork || !difference.path.hasPrefix(bytes: "Networks") else { return false }
+                return (lists + [change.differences]).allSatisfy { $0.contains { $0.path == difference.path } }
             }.map { "\(name) \($0.path): \($0.text)" }
         }
     }

@@ -57,6 +57,9 @@ import Testing
             }
             #expect(shop.releases.suffix(2).map(\.state) == [.failed, .done])
             #expect(try shop.differences(from: before).isEmpty)
+            let edit = try #require(shop.releases.dropLast().last)
+            #expect(edit.failure?.lines.first?.hasSuffix("its half-deployed state from before this release") == true)
+            #expect(shop.releases.last?.reason == "rollback of \(edit.number)")
             #expect(try await shop.engine.settings(of: "shop").override?.isEmpty == true)
             try await shop.edit { try $0.set(["user"], of: "db", to: "1") }
             #expect(try shop.differences(from: before) == ["shop_db ContainerSpec.User"])

@@ -1,4 +1,5 @@
 import Compose
+import ControlAPI
 import Model
 import Platform
 import Store
@@ -93,6 +94,22 @@ struct RollbackTests {
         try world.updateService("shop_app") { $0.renewal = "7" }
         let rollback = try world.snapshot.rollback(to: first, after: failed, restores: true)
         #expect(rollback.stack.services[0].spec.renewal == (isOwn ? "undo-7" : "7"))
+        #expect(try rollback.digest == first.digest)
+    }
+
+    @Test(arguments: [RestartPolicy.Condition.none, .any])
+    func onlyAServiceWithoutRestartsFailsForGood(condition: RestartPolicy.Condition) throws {
+        var world = try world(image: "server:1")
+        try world.updateService("shop_app") {
+            $0.taskTemplate.containerSpec?.image = "next:1"
+            $0.taskTemplate.restartPolicy = RestartPolicy(condition: condition)
+        }
+        try world.settle()
+        try world.fail("shop_app")
+        let service = try #require(world.snapshot.get(Service.self, "shop_app"))
+        let tasks = world.snapshot.tasks(ofService: "shop_app").filter { $0.spec.containerSpec?.image == "next:1" }
+        let rule = OneTimeServices(among: [service], tasks: tasks)
+        #expect(rule.hasFailedForGood(service) == (condition == .none))
     }
 
     @Test func rollbackUpdatesADirectoryThatALaterReleaseHasUpdated() {

@@ -20,7 +20,12 @@ enum StackStart: Command {
         let ids = try await StackServiceEdit.run(arguments, session, verb: "started", wakes: true) {
             $0.isStopped = false
         }
-        try await ConvergenceWait.run(ids, of: arguments.positionals[0], arguments, in: session)
+        let failed = ((try? await session.engine.failedOneTimeServices(in: arguments.positionals[0])) ?? [])
+            .filter { ids.contains($0.id) }
+        session.console.warn(
+            of: failed.map { "\($0.name ?? $0.id) has failed in a release. Only a deployment runs it again" })
+        try await ConvergenceWait.run(
+            ids.filter { !failed.map(\.id).contains($0) }, of: arguments.positionals[0], arguments, in: session)
     }
 }
 
