@@ -17,6 +17,7 @@ extension Snapshot {
             var spec = try? rollback(to: target, after: failed, restores: failed.restored != nil)
         else { return nil }
         if failed.keepsChanges == true, failed.restored != nil { spec.incomplete = earlier.unfinished.first?.number }
+        if failed.keepsChanges == true, spec.incomplete != nil { spec.reason = "rollback of \(release.number)" }
         return (spec, target.number)
     }
 
@@ -54,6 +55,10 @@ extension Snapshot {
             let main = groups.main(of: service.id).flatMap { get(Service.self, $0) } ?? service
             if hasMoved(main, since: target, earlier) { rollback.keepSentFiles(of: service.spec) }
         }
+        // A failed edit returns to what earlier failures have left.
+        let withdrawn = failed?.keepsChanges == true ? [failed] : try releases.unfinished.map(spec(of:))
+        let renewals = withdrawn.compactMap { $0?.renewal }
+        rollback.takeBackFiles(of: present, withdrawn: Set(renewals), isAutomatic: failed != nil)
         rollback.keepAllProtections(of: present, isAutomatic: failed != nil, undoing: failed)
         return rollback
     }

@@ -120,10 +120,14 @@ package struct ReleaseSpec: Codable, Sendable {
     package var replacedSpecs: [String: ServiceSpec]?
     /// See `StackRelease.incomplete`.
     package var incomplete: Int?
+    /// The ID of its own `--renew-anon-volumes`. The leader sets it. Needs `CommandLevel.seedUpdates`.
+    package var renewal: String?
     /// The services whose registry failed when it was asked for their digest; sorted. Needs `CommandLevel.imageChecks`.
     package var unresolved: [String]?
     /// The values of the variables that it has. The API never shows them. Needs `CommandLevel.variableUse`.
     package var variableUse: VariableUse?
+    /// The stored change of variables that it deploys. The API never shows it. Needs `CommandLevel.variableUse`.
+    package var variableUndo: VariableUndo?
 
     /// The release as the API shows it to those who may read the stack.
     package var shown: ReleaseSpec {
@@ -132,6 +136,7 @@ package struct ReleaseSpec: Codable, Sendable {
         spec.compose = nil
         spec.keptSource = nil
         spec.variableUse = nil
+        spec.variableUndo = nil
         spec.replacedSpecs = nil
         // It may have the content of secrets.
         spec.override = nil
@@ -229,7 +234,8 @@ package struct ReleaseSpec: Codable, Sendable {
     package var digest: String {
         get throws {
             let parts = [
-                try JSON.encode(stack.services.map(\.spec)), try JSON.encode(stack.services.map(\.portRanges)),
+                try JSON.encode(stack.services.map(\.spec.withoutVolumeRequests)),
+                try JSON.encode(stack.services.map(\.portRanges)),
                 try JSON.encode(stack.networks), try JSON.encode(images.mapValues(\.name)),
             ]
             return Digest.hex(Digest.sha256(parts.flatMap(\.self)))
@@ -284,11 +290,13 @@ package struct ReleaseSpec: Codable, Sendable {
         case keptSource = "KeptSource"
         case variableNames = "VariableNames"
         case variableUse = "VariableUse"
+        case variableUndo = "VariableUndo"
         case keepsChanges = "KeepsChanges"
         case defined = "Defined"
         case restored = "Restored"
         case replacedSpecs = "ReplacedSpecs"
         case incomplete = "Incomplete"
+        case renewal = "Renewal"
         case unresolved = "Unresolved"
     }
 }
