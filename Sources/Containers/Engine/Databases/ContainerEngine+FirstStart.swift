@@ -16,8 +16,8 @@ extension ContainerEngine {
             let directories = record.topDirectories(at: targets)
             let server = await guardedServer(in: record)
             if await hasFinished(record, isServer: server != nil) {
-                await finishFirstStart(of: record, in: directories)
-                return nil
+                let unsynced = await finishFirstStart(of: record, in: directories)
+                return unsynced.map { FirstStart(.running, taskID: record.taskID, source: $0.source) }
             }
             if record.isAlive {
                 let written = await firstWithFiles(among: directories, of: record)
@@ -90,14 +90,23 @@ extension ContainerEngine {
             .isFinished
     }
 
-    private func finishFirstStart(of record: ContainerRecord, in directories: [DatabaseDirectory]) async {
+    /// - Returns: a directory whose files are still being written to the disk. The first start lasts until a later call finds none.
+    private func finishFirstStart(of record: ContainerRecord, in directories: [DatabaseDirectory]) async
+        -> DatabaseDirectory?
+    {
         for directory in directories where record.guardsFirstStart {
-            await inspect(directory, of: record) { path in
-                try EmptyVolumes.hasNoFiles(at: path)
-                    ? FirstStartMark.unused.write(to: path) : FirstStartMark.remove(from: path)
+            let source = hostPath(of: directory, in: record)
+            // Under a key of its own, because a slow sync must not make the directory look unreadable to other checks.
+            let isSynced = await directoryInspector.read("sync:" + directory.source) { [log] in
+                do { _ = try Self.with(directory, at: source, FirstStartMark.finish(in:)) } catch {
+                    log.warning("cannot finish a first start", ["source": directory.source, "error": "\(error)"])
+                }
+                return true
             }
+            if isSynced == nil { return directory }
         }
         note(firstStartMounts: nil, of: record.id)
+        return nil
     }
 
     // MARK: Failures

@@ -47,6 +47,17 @@ enum FirstStartMark: Codable, Sendable, Equatable {
         if removexattr(directory, attribute) == 0 { try Files.syncDirectory(directory) }
     }
 
+    /// Ends the mark of a first start that has succeeded, once its files are on the disk. Scripts of images do not sync what they write.
+    static func finish(in directory: String) throws {
+        if try EmptyVolumes.hasNoFiles(at: directory) { return try unused.write(to: directory) }
+        if case .begun? = FirstStartMark(of: directory) {
+            let top = try Files.open(directory, O_RDONLY | O_DIRECTORY)
+            // The error may be that of any file on the disk. A mark that stayed would later offer to discard real data.
+            _ = cl_syncfs(top.rawValue)
+        }
+        try remove(from: directory)
+    }
+
     /// Deletes what a failed first start has written, and then its mark.
     static func discardFiles(in directory: String, keeping kept: [String]) throws {
         for name in try Files.list(directory) where FolderContent.isData(name) && !kept.contains(name) {
