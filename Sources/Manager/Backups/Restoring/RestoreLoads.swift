@@ -16,11 +16,12 @@ package struct RestoreLoads {
     private let scope: BackupScope
 
     /// - Parameter former: the state in the backup, which has the settings of services that were removed since.
+    /// - Parameter followsRenames: false for a rollback, which brings back the services of the backup.
     /// - Throws: `Refusal` with the choices that the user has.
     package init(
         _ operations: [VolumeOperation], _ request: OperationRequest,
         scope: BackupScope = BackupScope(),
-        former: Snapshot? = nil, _ rules: OperationRules
+        former: Snapshot? = nil, followsRenames: Bool = false, _ rules: OperationRules
     ) throws {
         self.operations = operations
         self.request = request
@@ -33,9 +34,11 @@ package struct RestoreLoads {
         if request.name == nil {
             let backups = Set(restored.map(\.backupID)).sorted().compactMap { snapshot.get(ClusterBackup.self, $0) }
             let rows = restored + backups.flatMap(\.volumeBackups).compactMap { snapshot.get(VolumeBackup.self, $0) }
-            databases = DatabaseRestore.all(in: rows, BackupSelection(snapshot))
+            let current = followsRenames ? rows.map { $0.followingRenames(in: snapshot) } : rows
+            databases = DatabaseRestore.all(in: current, BackupSelection(snapshot))
+            let renamed = rows.flatMap { $0.successors(in: snapshot) }.map(\.previous)
             databases += (former.map { DatabaseRestore.all(in: rows, BackupSelection($0)) } ?? []).filter {
-                snapshot.service(ofSlot: $0.slot) == nil
+                snapshot.service(ofSlot: $0.slot) == nil && !renamed.contains($0.name)
             }
         }
         for database in databases { try add(database) }

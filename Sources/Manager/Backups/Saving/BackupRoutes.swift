@@ -65,7 +65,7 @@ struct BackupRoutes: VolumeRecordRoutes {
         let view = try api.view(for: request)
         let ids = try request.query["backup"].map { Set(try backup($0).volumeBackups) }
         var rows = view.all(VolumeBackup.self).filter { row in
-            (ids?.contains(row.id) ?? view.snapshot.isListed(row)) && scope.includes(row)
+            (ids?.contains(row.id) ?? view.snapshot.isListed(row)) && scope.includes(row, in: view.snapshot)
         }
         if let name = request.query["name"] { rows = RestoreTargets(view: view).backups(of: name, among: rows) }
         return try .json(

@@ -52,7 +52,9 @@ package struct RestorePlan {
         }
         let targets = RestoreTargets(view: view, scope: scope)
         let rows = { (backup: ClusterBackup) in
-            backup.volumeBackups.compactMap { snapshot.get(VolumeBackup.self, $0) }.filter { scope.includes($0) }
+            backup.volumeBackups.compactMap { snapshot.get(VolumeBackup.self, $0) }.filter {
+                scope.includes($0, in: snapshot)
+            }
         }
         let candidates = (chosen.map { [$0] } ?? snapshot.backups).filter { backup in
             // The backup of another stack lists only earlier data of this one.
@@ -221,7 +223,7 @@ package struct RestorePlan {
     mutating func addLoads(_ request: OperationRequest, scope: BackupScope, former: Snapshot?, _ rules: OperationRules)
         throws
     {
-        let loads = try RestoreLoads(operations, request, scope: scope, former: former, rules)
+        let loads = try RestoreLoads(operations, request, scope: scope, former: former, followsRenames: true, rules)
         operations = loads.operations
         warnings = loads.warnings + warnings
         kept.removeAll { loads.rebuilt.contains($0.volume.name) }

@@ -92,7 +92,8 @@ struct RestoreTargets {
     }
 
     /// The other places that the services of a backup mount at its paths, and whether one of them still needs the backup's own.
-    private func targets(of row: VolumeBackup) -> (others: [Target], isInUse: Bool) {
+    private func targets(of saved: VolumeBackup) -> (others: [Target], isInUse: Bool) {
+        let row = saved.followingRenames(in: view.snapshot)
         var others: [Target] = []
         var isInUse = false
         for (task, records) in users(of: row) {
@@ -193,22 +194,47 @@ struct RestoreTargets {
         guard row.volume.owner == nil else { return [] }
         let names = restored.filter { $0.id == row.id }.map(\.volume.name)
         let reachable = rows(for: row).map(\.volume.name)
-        return (row.uses ?? []).compactMap { use -> String? in
-            guard let service = view.snapshot.named(Service.self, use.service).first, view.shows(service),
-                includes(service),
-                let mount = service.spec.taskTemplate.containerSpec?.mounts?.first(where: {
-                    use.paths.contains($0.target)
-                }),
-                let source = mount.volumeName ?? mount.folder, !mount.uses("{{"), !names.contains(source)
-            else { return nil }
-            let changes = DataChange.all(of: view.snapshot.firstTask(of: service), view.snapshot)
-            guard !changes.contains(where: { $0.outcome == .copy && names.contains($0.use.source) }) else { return nil }
-            let remedy =
-                reachable == [source]
-                ? "Run 'clusterctl backup restore \(row.displayName) --backup \(row.backupID)' afterwards"
-                : "Copy them there, or deploy the previous mount"
-            return "\(use.service) now mounts \(source) at \(mount.target), and does not get the restored files of "
-                + "\(row.displayName). \(remedy)"
+        let uses = row.followingRenames(in: view.snapshot).uses ?? []
+        return renameWarnings(for: row)
+            + uses.compactMap { use -> String? in
+                guard let service = view.snapshot.named(Service.self, use.service).first, view.shows(service),
+                    includes(service),
+                    let mount = service.spec.taskTemplate.containerSpec?.mounts?.first(where: {
+                        use.paths.contains($0.target)
+                    }),
+                    let source = mount.volumeName ?? mount.folder, !mount.uses("{{"), !names.contains(source)
+                else { return nil }
+                let changes = DataChange.all(of: view.snapshot.firstTask(of: service), view.snapshot)
+                guard !changes.contains(where: { $0.outcome == .copy && names.contains($0.use.source) }) else {
+                    return nil
+                }
+                let remedy =
+                    reachable == [source]
+                    ? "Run 'clusterctl backup restore \(row.displayName) --backup \(row.backupID)' afterwards"
+                    : "Copy them there, or deploy the previous mount"
+                return "\(use.service) now mounts \(source) at \(mount.target), and does not get the restored files of "
+                    + "\(row.displayName). \(remedy)"
+            }
+    }
+
+    /// A warning for each service that may have replaced one of the backup, although no choice of a user connects their data.
+    private func renameWarnings(for row: VolumeBackup) -> [String] {
+        let snapshot = view.snapshot
+        guard row.successors(in: snapshot).isEmpty else { return [] }
+        return row.departedUses(in: snapshot).flatMap { use in
+            let services = snapshot.all(Service.self) { $0.spec.stack == use.stack && $0.createdAt >= row.createdAt }
+            return services.filter { view.shows($0) && includes($0) }.compactMap { service -> String? in
+                let paths = row.unsavedPaths(of: service, like: use, in: snapshot)
+                let places = snapshot.firstTask(of: service).dataMounts(nodeID: "", nil)
+                guard service.name != use.service, let place = places.first(where: { paths.contains($0.mount.target) }),
+                    place.source != row.volume.name
+                else { return nil }
+                let words = [row.volume.name, place.source].map { $0.contains(byte: " ") ? "\"\($0)\"" : $0 }
+                return
+                    "\(service.name ?? service.id) mounts \(place.source) at \(place.mount.target), and does not get the "
+                    + "restored files of \(row.displayName). If it has replaced \(use.service), run 'clusterctl volume replace "
+                    + "--copy \(words.joined(separator: " "))' afterwards, and restore again"
+            }
         }
     }
 

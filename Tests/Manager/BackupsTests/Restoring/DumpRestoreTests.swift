@@ -140,6 +140,19 @@ import Testing
         #expect(later.count == 2 && Set(later.values).isDisjoint(with: first.values))
     }
 
+    @Test func renamedServiceLoadsTheDumpOfItsPreviousName() async throws {
+        let labels = Self.loading.merging([StackLabel.name: "shop"]) { $1 }
+        var cluster = try await cluster(labels)
+        let former = cluster.world.snapshot
+        try cluster.world.remove("sql")
+        try cluster.world.deploy("renamed", volumes: ["tables", "dumps"], labels: labels)
+        let rules = OperationRules(view: AccessView(whole: cluster.world.snapshot), now: cluster.world.now)
+        let scope = BackupScope(stack: "shop")
+        var plan = try RestorePlan(scope, from: nil, OperationRequest(), rules)
+        try plan.addLoads(OperationRequest(), scope: scope, former: former, rules)
+        #expect(plan.operations.flatMap { $0.loads ?? [] }.map(\.slot) == ["renamed.1"])
+    }
+
     @Test func filesOfAFailedLoadAreNoPreviousData() async throws {
         var cluster = try await cluster(Self.loading)
         try beginLoad(&cluster)

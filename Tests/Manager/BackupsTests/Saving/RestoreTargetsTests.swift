@@ -51,6 +51,50 @@ import Testing
         }
     }
 
+    /// `shop_db` has a backup of the volume `old`. It was removed, and `shop_sql` has `new` at the same path.
+    private func renamed(copies: Bool?) async throws -> BackedUpCluster {
+        var cluster = try await cluster(now: FolderWorld.mounts(["old:/v0"]))
+        if let copies {
+            let records = try rules(cluster).records(noting: .init(of: "old", by: "new", copies: copies))
+            try cluster.world.commit { for record in records { try $0.put(record) } }
+        }
+        try cluster.world.remove("shop_db")
+        cluster.world.elapsed += .seconds(60)
+        try cluster.world.deploy(
+            "shop_sql", volumes: ["new"], labels: [StackLabel.name: "shop"], on: "node.hostname==node1")
+        return cluster
+    }
+
+    @Test func backupFollowsTheCopyOfARenamedService() async throws {
+        let cluster = try await renamed(copies: true)
+        let plans = [
+            try RestorePlan(shop, from: nil, OperationRequest(), rules(cluster)),
+            try RestorePlan(BackupScope(service: "shop_sql"), from: nil, OperationRequest(), rules(cluster)),
+            try RestorePlan(try oldBackup(cluster), OperationRequest(), rules(cluster)),
+        ]
+        for plan in plans {
+            let summaries = summaries(plan, cluster)
+            #expect(summaries.map(\.volumes) == [["new"]])
+            #expect(summaries.last?.warnings == ["the backup of old goes to new, which has replaced it"])
+        }
+    }
+
+    @Test(arguments: [false, nil] as [Bool?])
+    func newServiceWithoutACopyKeepsItsDataAndTheWarningHasTheCommand(copies: Bool?) async throws {
+        let cluster = try await renamed(copies: copies)
+        let summaries = summaries(try RestorePlan(shop, from: nil, OperationRequest(), rules(cluster)), cluster)
+        #expect(summaries.map(\.volumes) == [["old"]])
+        #expect(summaries.last?.warnings?.first?.contains("'clusterctl volume replace --copy old new'") == true)
+    }
+
+    @Test func renamedServiceGetsItsOwnBackupOnceItHasOne() async throws {
+        var cluster = try await renamed(copies: true)
+        try await cluster.run()
+        let plan = try RestorePlan(BackupScope(service: "shop_sql"), from: nil, OperationRequest(), rules(cluster))
+        let summaries = summaries(plan, cluster)
+        #expect(summaries.map(\.volumes) == [["new"]] && summaries.last?.warnings == nil)
+    }
+
     @Test func backupThatHasBothVolumesRestoresEachInItsOwnPlace() async throws {
         var cluster = try await cluster(now: FolderWorld.mounts(["new:/v0"]))
         try await cluster.run()
