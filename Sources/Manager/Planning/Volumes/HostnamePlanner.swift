@@ -40,6 +40,11 @@ enum HostnamePlanner {
             draft.snapshot.read(Node.self, nodeID, { $0.reaches(dispatchLevel: DispatchLevel.hostnames) }) == true,
             let node = draft.snapshot.read(Node.self, nodeID, \.description)
         else { return }
+        // The slot may have a name from a task that was rejected before the user chose. The previous slot keeps its files and name.
+        if let name = nameOfCopiedData(for: task, on: node, draft.snapshot) {
+            task.changeData { $0.hostname = name }
+            return record(name, of: task, on: node, volumes(of: task, on: node, draft), &draft)
+        }
         // Also without data: a backup may be restored into volumes that this task has yet to create.
         if let name = draft.snapshot.read(
             SlotHostname.self, SlotHostname.id(of: task, onHost: node.hostname), \.hostname)
@@ -105,6 +110,18 @@ enum HostnamePlanner {
             }
         }
         return names.sorted()
+    }
+
+    /// The name of the renamed database whose files the task is going to copy.
+    private static func nameOfCopiedData(for task: ClusterTask, on node: NodeDescription, _ snapshot: Snapshot)
+        -> String?
+    {
+        guard let use = task.data?.renamedData,
+            task.data?.choices?.last(where: { Files.isWithin($0.former, use.source) })?.copies == true
+        else { return nil }
+        return [use.slot, "\(use.slot)@\(node.hostname)"].compactMap {
+            snapshot.read(SlotHostname.self, $0, \.hostname)
+        }.first
     }
 
     /// The slot of a removed service that ran the same program on the same data as a whole. Unrelated services share log directories.

@@ -34,12 +34,15 @@ struct RenamedDatabase {
         let own = places.flatMap { snapshot.volumes(named: $0.name) }
         // A share or a plugin may have the files already.
         guard !mounts.contains(where: { $0.mounting != nil }), !used.isEmpty || !own.contains(where: \.hasData),
-            task.slot != nil || !places.isEmpty,
+            // A client such as psql has the image of its server.
+            !places.isEmpty || task.slot != nil && program.isServer(writingTo: targets.first ?? ""),
             !DatabaseSuccession.isRollingBackByRule(service, snapshot)
         else { return nil }
         let present = (DatabaseSuccession.stackServices(of: service, snapshot) ?? []).map { $0.lowercased() }
-        let isDataPath = { (path: String) in
-            targets.isEmpty ? program.keepsDatabase(at: path) : targets.contains { FolderPath.overlap($0, path) }
+        let inMemory = places.isEmpty ? mounts.filter { $0.type == .tmpfs }.map(\.target) : []
+        let isDataPath = { (path: String) -> Bool in
+            guard !inMemory.contains(where: { Files.isWithin(path, $0) }) else { return false }
+            return targets.isEmpty ? program.keepsDatabase(at: path) : targets.contains { FolderPath.overlap($0, path) }
         }
         let left = snapshot.all(ClusterVolume.self) { record in
             record.state == .present && record.isReleased != true && record.volume.mounting == nil

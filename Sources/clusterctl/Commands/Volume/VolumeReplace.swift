@@ -33,7 +33,8 @@ enum VolumeReplace: Command {
         try await session.engine.call(.post, ["cluster", "volumes", "replace"], json: choice)
         session.console.line(
             choice.copies
-                ? "the next deployment copies \(choice.former) to \(choice.next)"
-                : "the next deployment uses \(choice.next) without the files of \(choice.former)")
+                ? "the next task that mounts \(choice.next) stops the writers of \(choice.former), and copies its files. "
+                    + "A task that is waiting for this choice does so now"
+                : "the next task that mounts \(choice.next) starts without the files of \(choice.former)")
     }
 }

@@ -41,6 +41,44 @@ struct DatabaseSuccessionTests {
         #expect(task.data?.choices == [.init(of: "db", by: "database", copies: true)])
     }
 
+    @Test(arguments: [true, false]) func renamedDatabaseGetsTheHostNameOnlyWithACopyOfTheData(copies: Bool) throws {
+        var test = try FolderWorld()
+        test.volumeLabels = [StackLabel.name: "shop"]
+        try add("db", to: &test)
+        let name = try #require(test.world.running("db").first?.data?.hostname)
+        try test.world.remove("db")
+        // A task that was rejected before the choice has left this.
+        let rejected = SlotHostname(id: "database.1", slot: "database.1", hostname: "other", at: test.world.now)
+        try choose("db", "database", copies: copies, &test)
+        try test.world.add("database", labels: [StackLabel.name: "shop"]) {
+            $0.taskTemplate.containerSpec = ContainerSpec(image: "postgres:17")
+            $0.taskTemplate.containerSpec?.mounts = FolderWorld.mounts(["database:/var/lib/postgresql/data"])
+        }
+        try test.world.commit { try $0.put(rejected) }
+        try test.settle()
+        #expect(test.world.running("database").map(\.data?.hostname) == [copies ? name : "other"])
+    }
+
+    @Test(arguments: ["client", "tmpfs", "server"]) func onlyAServerWaitsForTheDataOfARemovedDatabase(kind: String)
+        throws
+    {
+        var test = try FolderWorld()
+        test.volumeLabels = [StackLabel.name: "shop"]
+        try add("db", on: "node2", to: &test)
+        try test.world.remove("db")
+        let placement = Placement(constraints: ["node.hostname==node3"])
+        try test.world.add("other", labels: [StackLabel.name: "shop"], placement: placement) {
+            var container = ContainerSpec(image: "postgres:17")
+            if kind == "client" { container.command = ["bash", "-c", "psql -U postgres"] }
+            if kind == "tmpfs" {
+                container.mounts = [Mount(type: .tmpfs, source: nil, target: "/var/lib/postgresql/data")]
+            }
+            $0.taskTemplate.containerSpec = container
+        }
+        try test.settle()
+        #expect(test.world.nodes("other") == (kind == "server" ? [] : ["node3"]))
+    }
+
     @Test(arguments: [("node1", DataChange.Outcome.undecided), ("node2", .leave)])
     func databaseNeedsAChoiceForAPlaceThatOnlyAnotherNodeHas(node: String, outcome: DataChange.Outcome) throws {
         var test = try FolderWorld()
