@@ -20,8 +20,14 @@ struct RecoveryReport {
     }
 
     private func isUnderWay(_ load: DumpLoad, on record: ClusterVolume) -> Bool {
-        guard load.obstacle == nil, snapshot.isUp(record.nodeID), let service = snapshot.service(ofSlot: load.slot)
-        else { return false }
+        guard load.obstacle == nil, snapshot.isUp(record.nodeID) else { return false }
+        // If its service is stopped or removed, the outcome is known only when the task has exited.
+        let hasStarted = snapshot.taskSet(onNode: record.nodeID).contains {
+            $0.slotName == load.slot && $0.data?.load != nil && $0.status.state >= .starting
+                && $0.status.state != .rejected
+        }
+        if hasStarted { return true }
+        guard let service = snapshot.service(ofSlot: load.slot) else { return false }
         if load.operationID != nil, !load.files.isEmpty { return true }
         guard !service.spec.isStopped, service.isRestored != true, service.spec.replicas != 0, !service.isHeldBySleep
         else { return false }

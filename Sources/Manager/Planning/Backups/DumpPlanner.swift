@@ -68,7 +68,10 @@ enum DumpPlanner {
                 if task.status.reason == .lost || task.status.state != .failed {
                     load.block(because: "the load of its dump was interrupted: \(cause). Check its node")
                 } else {
-                    load.block(because: "its dump was not loaded: \(cause). Fix the cause")
+                    load.block(
+                        because:
+                            "its dump was not loaded: \(cause). Fix the cause. A deployment would wait for this task, so correct "
+                            + "a label with 'clusterctl service update --detach --label-add'")
                 }
             }
             task.changeData { $0.load = nil }

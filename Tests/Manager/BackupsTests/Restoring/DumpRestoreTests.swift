@@ -153,6 +153,16 @@ import Testing
         #expect(plan.operations.flatMap { $0.loads ?? [] }.map(\.slot) == ["renamed.1"])
     }
 
+    @Test func loadOfARemovedServiceIsUnderWayUntilItsTaskHasExited() async throws {
+        var cluster = try await cluster(Self.loading)
+        try beginLoad(&cluster)
+        try cluster.world.change(ClusterTask.self, try #require(loadingTask(cluster)).id) {
+            $0.status.state = .starting
+        }
+        try cluster.world.commit { $0.delete(Service.self, "sql") }
+        #expect(cluster.listing.loads?.map(\.isUnderWay) == [true])
+    }
+
     @Test func filesOfAFailedLoadAreNoPreviousData() async throws {
         var cluster = try await cluster(Self.loading)
         try beginLoad(&cluster)

@@ -107,9 +107,11 @@ extension VolumeInventory {
             configuration.settings.isEnabled != true
         else { return true }
         let host = transaction.snapshot.hostname(of: nodeID)
-        let lines = warnings.map { "on \(host), \($0.prefix(Limits.errorCharacters))" }
+        // A node repeats its warnings in the steps of later phases.
+        let known = configuration.recoveryWarnings ?? []
+        let lines = warnings.map { "on \(host), \($0.prefix(Limits.errorCharacters))" }.filter { !known.contains($0) }
         configuration.recoveryWarnings = Array(
-            (lines + (configuration.recoveryWarnings ?? [])).prefix(BackupConfiguration.recoveryWarningLimit))
+            (lines + known).prefix(BackupConfiguration.recoveryWarningLimit))
         try transaction.put(configuration)
         return true
     }
