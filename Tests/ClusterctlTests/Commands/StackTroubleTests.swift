@@ -57,6 +57,17 @@ import Testing
         #expect(plan.output.hasPrefix("! service \(text)") && !plan.output.contains("up to date"), "\(plan)")
     }
 
+    @Test func pausedMigrationIsTakenBackWithItsStack() async throws {
+        let daemon = try StandInDaemon()
+        let folder = try TemporaryDirectory("stack")
+        _ = try await deploy("services: {web: {image: \"web:1\", restart: \"no\"}}", folder, daemon)
+        try change("shop_web", daemon) { service in
+            service.previousSpec = service.spec
+            service.updateStatus = UpdateStatus(state: "paused", message: "paused due to failure")
+            #expect(service.updateText?.hasSuffix("or run 'clusterctl stack rollback shop'") == true)
+        }
+    }
+
     @Test(arguments: [TaskState.rejected, .failed])
     func pausedUpdateIsRetriedOnlyIfItsTasksWereRejected(end: TaskState) async throws {
         let daemon = try StandInDaemon()

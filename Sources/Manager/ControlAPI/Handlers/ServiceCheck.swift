@@ -14,7 +14,7 @@ enum ServiceCheck {
         static let plannedChanges = 200
     }
 
-    /// Handles `POST /cluster/services/check`.
+    /// Handles `POST /cluster/services/check`. With the query `shareRoutes`, its services may have the same route.
     ///
     /// - Returns: the refused changes; none if the deployment can be made.
     static func objections(_ request: HTTPRequest, _ api: ClusterAPI) async throws -> [DeploymentObjection] {
@@ -49,7 +49,8 @@ enum ServiceCheck {
         let snapshot = api.snapshot
         let empty = Trial(
             transaction: Transaction(snapshot, at: api.now()), tokenID: request.headers[AccessToken.callerField],
-            level: await api.operations.commandLevel(), features: api.features(), beforeServices: snapshot)
+            level: await api.operations.commandLevel(), features: api.features(),
+            sharesRoutes: request.query.flag("shareRoutes"), beforeServices: snapshot)
         // The ports of each service are compared with those of all others.
         return try await runOnThread(named: "service-check") {
             var trial = empty
@@ -67,6 +68,7 @@ extension ServiceCheck {
         let tokenID: String?
         let level: Int
         let features: [any LeaderFeature]
+        let sharesRoutes: Bool
         /// The state with all changes but those of `accepted`.
         var beforeServices: Snapshot
         var accepted: [UpdateRehearsal.Change] = []
@@ -180,8 +182,14 @@ extension ServiceCheck {
                 service.map { RouteSet(of: $0.spec, transaction.snapshot.proxySettings).routes } ?? []
             }
             let held = Set(routes(former).map(\.place))
-            try RouteClaims(view: view).checkHolders(
-                of: routes(service).filter { !held.contains($0.place) }, besides: service.id)
+            let added = routes(service).filter { !held.contains($0.place) }
+            guard !added.isEmpty else { return }
+            var rest = transaction
+            for (other, _) in accepted where sharesRoutes && other.id != service.id {
+                rest.delete(Service.self, other.id)
+            }
+            try RouteClaims(view: AccessView(rest.snapshot, tokenID: tokenID)).checkHolders(
+                of: added, besides: service.id)
         }
 
         /// The spec with IDs in references that have only a name.

@@ -135,7 +135,18 @@ struct ReleaseWriter: Sendable {
         spec.incomplete = nil
         spec.renewal = restores ? spec.newRenewal(among: snapshot.services(of: stack)) : nil
         if let undo = spec.variableUndo, !mayApply(undo) { spec.variableUndo = nil }
+        let isOfEarlierClient = spec.sourceContent != nil && spec.knowsBasis == nil && restores
+        spec.knowsBasis = nil
         guard let basis = try snapshot.basis(of: stack) else { return }
+        // It takes the newest release for what runs, and would deploy a failed one again with its migrations.
+        if isOfEarlierClient, spec.keepsChanges == true, ["edit", "env"].contains(spec.reason),
+            !basis.unfinished.isEmpty
+        {
+            throw Refusal(
+                .invalid,
+                "the stack \(stack) is half deployed, and this version of clusterctl would repeat the release that has failed. Upgrade clusterctl"
+            )
+        }
         let former = basis.spec
         spec.avoidWithdrawnImages(since: basis, present: snapshot.services(of: stack))
         spec.enforceProtections(of: snapshot.services(of: stack), since: former)

@@ -90,6 +90,7 @@ struct StackRestoreRoutes {
         }
         spec.reason = "restore from backup \(backup.id)"
         spec.stack.rollsBack = false
+        spec.sharesRoutes = true
         try writer.checkRights(to: spec)
         try checkVariables()
         return spec

@@ -125,9 +125,11 @@ package struct StackCheck {
     private func checkTogether() async throws -> Bool {
         guard !changes.isEmpty || !removed.isEmpty else { return true }
         let objections: [DeploymentObjection]
+        let query: [(String, String?)] = release.sharesRoutes || release.incomplete != nil ? [("shareRoutes", "1")] : []
         do {
             objections = try await engine.fetch(
-                [DeploymentObjection].self, ["cluster", "services", "check"], method: .post, json: try request())
+                [DeploymentObjection].self, ["cluster", "services", "check"], query: query, method: .post,
+                json: try request())
         } catch let error as EngineError where error.isAboutSettings || [403, 404, 405, 413].contains(error.status) {
             // Older managers do not have the route, or do not let tokens use it. Or they cannot read one of the specs.
             return false

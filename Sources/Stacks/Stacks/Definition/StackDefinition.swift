@@ -177,6 +177,7 @@ package struct StackDefinition: Sendable {
         release.override = override
         release.sourceContent = source
         if tracksVariables {
+            release.knowsBasis = true
             release.variableUse = source.variableUse?.adding(override: overrideVariableNames, variables)
         } else {
             release.sourceContent?.reduceToEarlierFormat()

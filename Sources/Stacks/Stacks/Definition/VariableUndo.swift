@@ -35,5 +35,5 @@ package struct VariableUndo: Codable, Sendable, Equatable {
 
 extension ReleaseSpec {
     /// Has the leader restore the variables if the release fails. Managers before `CommandLevel.variableUse` cannot.
-    package mutating func restoreOnFailure(_ undo: VariableUndo?) { variableUndo = variableUse == nil ? nil : undo }
+    package mutating func restoreOnFailure(_ undo: VariableUndo?) { variableUndo = knowsBasis == nil ? nil : undo }
 }

@@ -12,6 +12,8 @@ extension ReleaseSpec {
         spec.basis = nil
         spec.keepsChanges = nil
         spec.replacedSpecs = nil
+        spec.variableUndo = nil
+        spec.renewal = nil
         spec.images = images.mapValues { Image(name: $0.name, former: $0.name) }
         for service in present {
             let (name, running) = (service.name ?? "", service.spec.pinnedImage)

@@ -107,10 +107,12 @@ package struct ReleaseSpec: Codable, Sendable {
     /// The definitions of the services to which it adds such changes or protections, by their names.
     var defined: [String: ServiceSpec]?
     package var automatic: AutomaticUpdate?
-    /// Whether it has the source that is in force, so that it must run nothing that has failed. Neither it nor the next two are stored.
+    /// Whether it has the source that is in force, so that it must run nothing that has failed. Neither it nor the next three are stored.
     package var isEdit = false
     /// The definitions before an edit, where its source has more services than the one in force.
     var formerDefinitions: [String: ServiceSpec] = [:]
+    /// Whether it brings services back as they ran. A release that has failed halfway may have left a route with two of them.
+    package var sharesRoutes = false
     /// The one-time services that a rollback leaves as they are, because not all managers know `restored`.
     package var sparedOneTimeServices: [String] = []
     /// The one-time services that a rollback or a restore writes without running them; otherwise empty. Only the
@@ -126,6 +128,8 @@ package struct ReleaseSpec: Codable, Sendable {
     package var unresolved: [String]?
     /// The values of the variables that it has. The API never shows them. Needs `CommandLevel.variableUse`.
     package var variableUse: VariableUse?
+    /// True from a client that starts edits from the definition in force. It is not stored. Needs `CommandLevel.variableUse`.
+    package var knowsBasis: Bool?
     /// The stored change of variables that it deploys. The API never shows it. Needs `CommandLevel.variableUse`.
     package var variableUndo: VariableUndo?
 
@@ -290,6 +294,7 @@ package struct ReleaseSpec: Codable, Sendable {
         case keptSource = "KeptSource"
         case variableNames = "VariableNames"
         case variableUse = "VariableUse"
+        case knowsBasis = "KnowsBasis"
         case variableUndo = "VariableUndo"
         case keepsChanges = "KeepsChanges"
         case defined = "Defined"

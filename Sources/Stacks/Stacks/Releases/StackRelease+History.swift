@@ -26,7 +26,9 @@ extension [StackRelease] {
     /// The warning that comes first in a step which starts from a half-deployed stack; nil for other stacks.
     package var halfDeployedNote: String? {
         guard let release = unfinished.first(where: { $0.state == .failed }) else { return nil }
-        let rollback = lastComplete == nil ? "" : ". To take it back, run 'clusterctl stack rollback \(release.stack)'"
+        let rollback =
+            lastComplete.map { ". To take it back, run 'clusterctl stack rollback \(release.stack) --to \($0.number)'" }
+            ?? ""
         return
             "\(release.stack) is half deployed, because release \(release.number) has failed. This step starts from what "
             + "each service runs, and does not complete that release\(rollback)"
@@ -34,13 +36,12 @@ extension [StackRelease] {
 
     /// The release that a rollback returns to: the last one that worked. If that is the newest, the last one with other settings or
     /// images. After a rollback that has not worked, it is the target of that rollback.
+    /// Edits of a half-deployed stack are skipped, because they have parts of the release that has failed.
     package var rollbackTarget: StackRelease? {
         guard let newest = last else { return nil }
         guard newest.state == .done else { return first { $0.number == newest.origin && $0.state == .done } ?? inForce }
-        return last { release in
-            release.state == .done
-                && (release.digest != newest.digest || newest.incomplete != nil && release.incomplete == nil)
-        }
+        if newest.incomplete != nil, let lastComplete { return lastComplete }
+        return last { $0.state == .done && $0.digest != newest.digest }
     }
 
     /// Whether the newest build of an image was taken back by a rollback. Its name still stands for that build.

@@ -30,9 +30,13 @@ extension Service {
         case "rollback_started": return "\(name) is being rolled back"
         case "paused", "rollback_paused":
             let mayRollBack = status.state == "paused" && previousSpec != nil
+            // The rollback of the service alone would run the previous definition of a migration again.
+            let mayEnd = spec.isJob || !spec.taskTemplate.wantsRestart(after: .complete)
+            let stack = mayEnd && spec.labels?[StackLabel.replicas] != nil ? spec.stack : nil
+            let command = stack.map { "stack rollback \($0)" } ?? "service rollback \(name)"
             return Terminal.harmless("\(name): \(status.message ?? "paused"). ")
                 + "Correct the \(spec.stack == nil ? "settings" : "files and deploy again")"
-                + (mayRollBack ? ", or run 'clusterctl service rollback \(name)'" : "")
+                + (mayRollBack ? ", or run 'clusterctl \(command)'" : "")
         default: return nil
         }
     }

@@ -40,7 +40,7 @@ import Testing
                 #expect(try shop.differences(from: before) == ["shop_\(service) ContainerSpec.Env"])
                 #expect(shop.releases.last?.state == .done && shop.releases.last?.incomplete == failed)
             }
-            #expect(shop.releases.rollbackTarget?.number == failed + 1)
+            #expect(shop.releases.rollbackTarget?.number == (hasWorked ? 1 : failed + 1))
             try await shop.deploy(Self.second.dropLast())
             #expect(shop.releases.unfinished.isEmpty && shop.specs["shop_worker"] == nil)
         }
@@ -63,6 +63,44 @@ import Testing
             #expect(try await shop.engine.settings(of: "shop").override?.isEmpty == true)
             try await shop.edit { try $0.set(["user"], of: "db", to: "1") }
             #expect(try shop.differences(from: before) == ["shop_db ContainerSpec.User"])
+        }
+    }
+
+    @Test func commandOfTheNoteEndsTheHalfDeployedStateAfterEdits() async throws {
+        try await Shop.run { shop in
+            try await shop.deploy(Self.first)
+            try await shop.deploy(Self.second)
+            for user in ["a", "b"] { try await shop.edit { try $0.set(["user"], of: "web", to: user) } }
+            #expect(shop.releases.halfDeployedNote?.hasSuffix("'clusterctl stack rollback shop --to 1'") == true)
+            try await shop.users.rollBack("shop", to: 1)
+            #expect(shop.releases.halfDeployedNote == nil)
+        }
+    }
+
+    @Test func earlierClientCannotEditAHalfDeployedStack() async throws {
+        try await Shop.run { shop in
+            try await shop.deploy(Self.first)
+            try await shop.deploy(Self.second)
+            var edit = try await shop.engine.edit(of: "shop", reason: "edit") { $0.override?.edit("# new\n") }
+            edit.knowsBasis = nil
+            let error = await #expect(throws: EngineError.self) { try await shop.send(edit) }
+            #expect(error?.message.contains("Upgrade clusterctl") == true && shop.releases.count == 2)
+        }
+    }
+
+    @Test func stackWhoseFailedReleaseHasDoubledARouteIsEditedAndRestored() async throws {
+        let (route, idle) = ("labels: {martlet.route: 'shop.test:80'}", "deploy: {replicas: 0}")
+        try await Shop.run { shop in
+            try await shop.deploy(["web: {image: 'web:1', \(idle), \(route)}"])
+            // The migration keeps `web` from giving up its route.
+            try await shop.deploy(Self.migration(2, completes: false) + ["front: {image: 'web:2', \(idle), \(route)}"])
+            let routed = { shop.specs.filter { $0.value.labels?["martlet.route"] != nil }.keys.sorted() }
+            try #require(routed() == ["shop_front", "shop_web"])
+            try await shop.edit { try $0.set(["user"], of: "web", to: "a") }
+            try await shop.users.backUp()
+            try await shop.users.remove("shop")
+            _ = try await shop.users.restore("shop")
+            #expect(routed() == ["shop_front", "shop_web"])
         }
     }
 
