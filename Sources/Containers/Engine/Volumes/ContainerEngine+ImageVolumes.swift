@@ -21,9 +21,6 @@ extension ContainerEngine {
         static let previous = "martlet.volume.previous"
     }
 
-    /// Precedes an ID in `ContainerSpec.renewalLabel` when a rollback takes that renewal back.
-    private static let undoPrefix = "undo-"
-
     /// Compares the anonymous volumes of a new container with its image. Call it before they are filled.
     ///
     /// The previous task still runs at this point, so reading the image adds no downtime. A failure does not stop the
@@ -49,8 +46,10 @@ extension ContainerEngine {
     /// Empties the anonymous volumes for which the image has files, once for each request. Their data becomes a volume
     /// that is set aside. A request that takes a renewal back returns that data.
     func renewAnonymousVolumes(of record: ContainerRecord) async throws {
-        let undone = record.specification.labels[ContainerSpec.renewalLabel]?.after(bytes: Self.undoPrefix)
-            .map { Self.shortDigest(String($0)) }
+        let undone = record.specification.labels[ContainerSpec.renewalLabel]?.after(
+            bytes: ContainerSpec.renewalUndoPrefix
+        )
+        .map { Self.shortDigest(String($0)) }
         for mount in await renewableMounts(of: record) {
             guard let name = mount.volumeName else { continue }
             await volumes.locks.enter(name)

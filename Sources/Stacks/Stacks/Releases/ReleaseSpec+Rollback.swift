@@ -3,9 +3,6 @@ import Compose
 package import Model
 
 extension ReleaseSpec {
-    /// Precedes an ID in `ContainerSpec.renewalLabel` to have the nodes take that renewal back.
-    private static let renewalUndoPrefix = "undo-"
-
     /// The release that returns a stack to this one.
     ///
     /// - Parameters:
@@ -86,7 +83,7 @@ extension ReleaseSpec {
                 spec.updateSeeds(like: current, withOtherImages: true)
                 guard let request = current.renewal else { return }
                 if withdrawn.contains(request) {
-                    spec.renewal = Self.renewalUndoPrefix + request
+                    spec.renewal = ContainerSpec.renewalUndoPrefix + request
                 } else if isAutomatic {
                     spec.renewal = request
                 }

@@ -8,6 +8,8 @@ extension ContainerSpec {
     package static let noEntrypointLabel = optionLabelPrefix + "no-entrypoint"
     /// The ID of the last `--renew-anon-volumes`. A node renews each anonymous volume once for an ID.
     package static let renewalLabel = optionLabelPrefix + "renew-volumes"
+    /// Precedes the ID in `renewalLabel` when a rollback takes that renewal back.
+    package static let renewalUndoPrefix = "undo-"
     /// The sysctl that holds `domainname`.
     package static let domainNameSysctl = "kernel.domainname"
 
