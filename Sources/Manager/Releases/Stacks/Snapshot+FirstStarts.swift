@@ -14,7 +14,9 @@ extension Snapshot {
         return Slot.group(tasks(ofService: service.id)).compactMap { slot in
             let started = slot.tasks.last { $0.status.state >= .starting }
             guard let task = started, task.status.state != .shutdown else { return nil }
-            return task.runningFirstStart != nil || task.failedFirstStart != nil ? task : nil
+            guard let failed = task.failedFirstStart else { return task.runningFirstStart == nil ? nil : task }
+            // The next task carries out the user's choice.
+            return failed.choice(among: slot.tasks.last?.data?.choices ?? []) == nil ? task : nil
         }
     }
 
