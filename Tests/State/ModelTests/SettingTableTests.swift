@@ -14,7 +14,7 @@ import Testing
         "martlet.volume.target", "martlet.volume.set-aside", "martlet.drill", "martlet.shared", "martlet.ssh",
         "martlet.availability-after-reboot", "martlet.drain.stop-all", "martlet.version", "martlet.version-of",
         "martlet.volume.unfinished-clone", "martlet.site", "martlet.invalid", "martlet.backup.reminder",
-        "martlet.volume.filled", "martlet.volume.compared", "martlet.volume.renewal",
+        "martlet.volume.filled", "martlet.volume.compared", "martlet.volume.renewal", "martlet.volume.previous",
     ]
 
     private func texts(below path: String) throws -> [String] {

@@ -141,7 +141,12 @@ package struct ServiceGroups: Sendable {
     private static func hasAnonymousVolume(_ task: ClusterTask, _ snapshot: Snapshot) -> Bool {
         guard task.jobIteration == nil, task.slot != nil, snapshot.count(ClusterVolume.self) > 0 else { return false }
         let hasBinding = !snapshot.volumes(boundTo: task.slotName).isEmpty
-        guard hasBinding || !snapshot.volumes(ownedBy: task.slotName).isEmpty else { return false }
+        guard hasBinding || !snapshot.volumes(ownedBy: task.slotName).isEmpty else {
+            // A new database may be a removed one under another name.
+            return task.nodeID == nil && task.labels?[StackLabel.name] != nil
+                && snapshot.read(Service.self, task.serviceID) { RenamedDatabase(for: task, of: $0, snapshot) != nil }
+                    == true
+        }
         // The only replica may be in any slot, if the service had more before.
         let isBound = snapshot.read(Service.self, task.serviceID) { $0.spec.isBoundByAnonymousVolumes } == true
         return isBound || hasBinding && (task.slot == 1 || task.passesAnonymousVolumes)
