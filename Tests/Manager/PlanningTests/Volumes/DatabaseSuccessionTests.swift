@@ -96,7 +96,8 @@ struct DatabaseSuccessionTests {
         var test = try FolderWorld()
         try add("db", to: &test)
         let home = try #require(test.world.nodes("db").first)
-        try test.world.set(home, .drain)
+        test.world.machines[home]?.isUp = false
+        try test.world.change(Node.self, home) { $0.status.state = .down }
         try test.world.updateService("db") { $0.taskTemplate.containerSpec?.mounts = nil }
         try test.settle()
         let wanted = test.world.snapshot.tasks(ofService: "db").filter { $0.desiredState <= .running }
