@@ -59,7 +59,9 @@ struct TeamLabels: Sendable {
             // The stack's label is not enough: a team can take the name of a removed stack that has left objects.
             let released = snapshot.releases(of: stack).compactMap { try? snapshot.spec(of: $0).stack }
             let networkNames = Set(released.flatMap(\.networks).filter { !$0.isExternal }.map(\.name))
-            let fileKeys = Set(released.flatMap(\.files).filter { !$0.isExternal }.map(\.key))
+            // A stored release has no data, so all its files look external. Only those that it has generated have labels.
+            let fileKeys = Set(
+                released.flatMap(\.files).filter { $0.spec.labels?[StackLabel.name] == stack }.map(\.key))
             networks.removeAll { !networkNames.contains($0.networkName) }
             secrets.removeAll { !fileKeys.contains("secret \($0.spec.name)") }
             configs.removeAll { !fileKeys.contains("config \($0.spec.name)") }
