@@ -12,6 +12,9 @@ import Synchronization
 
 /// `/cluster/stacks`: the releases of stacks.
 struct ReleaseRoutes: Sendable {
+    /// The longest wait for the proxies after a release has failed.
+    private static let proxyWait: Duration = .seconds(10)
+
     private let writer: ReleaseWriter
     private var api: ClusterAPI { writer.api }
     private var request: HTTPRequest { writer.request }
@@ -34,7 +37,9 @@ struct ReleaseRoutes: Sendable {
         leader.get("/cluster/stacks/{name}/releases", read) { try .json(await Self($0, $1).releases()) }
         leader.post("/cluster/stacks/{name}/releases", write) { try await Self($0, $1).create() }
         leader.get("/cluster/stacks/{name}/releases/{number}", read) { api, request in
-            let release = try await Self(api, request).find(request.capture("number"))
+            let routes = try await Self(api, request)
+            let release = try routes.find(request.capture("number"))
+            await routes.awaitProxies(after: release)
             return try .json(
                 api.feature(ReleaseFeature.self).rolloutLogs?.progress(of: release, after: request.query["after"])
                     ?? ReleaseProgress(release))
@@ -102,6 +107,14 @@ struct ReleaseRoutes: Sendable {
             )
         }
         return release
+    }
+
+    /// A failure may say that routes are protected again. That must be true when its user reads it.
+    private func awaitProxies(after release: StackRelease) async {
+        guard release.state == .failed, let end = release.endedAt, api.now() - end < Self.proxyWait else { return }
+        try? await withTimeLimit(Self.proxyWait, on: api.clock) { [api] in
+            try await api.operations.awaitProxies(asOf: api.snapshot.revision)
+        }
     }
 
     private func rollbackTarget(_ usual: KeyPath<[StackRelease], StackRelease?> = \.rollbackTarget) throws
