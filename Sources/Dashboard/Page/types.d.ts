@@ -125,7 +125,7 @@ declare namespace Api {
 
   interface Release extends Stored {
     Stack: string; Number: number; Origin: number; Author?: string; Reason: string; Labels?: Labels;
-    State: 'applying' | 'settling' | 'done' | 'failed' | 'replaced';
+    State: 'applying' | 'settling' | 'done' | 'failed' | 'replaced'; Incomplete?: number;
     Source?: { Commit: string; Branch?: string }; Failure?: string; Successor?: number; Template?: string;
   }
   interface Variable { Value: string; Secret: boolean }

@@ -145,6 +145,7 @@ export const isUnderWay = (release) => release?.State === 'applying' || release?
 /** @param {Api.Release} release */
 export function releaseState(release) {
   if (isUnderWay(release)) return state('busy', 'deploying');
+  if (release.State === 'done' && release.Incomplete) return state('warning', 'half deployed');
   return state(release.State === 'done' ? 'good' : release.State === 'failed' ? 'bad' : 'idle', release.State);
 }
 

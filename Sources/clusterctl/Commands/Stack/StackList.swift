@@ -29,13 +29,14 @@ enum StackList: Command {
         return Listing(
             ["NAME": "Name", "SERVICES": "Services", "RELEASE": "Release"],
             rows: members.sorted { $0.key < $1.key }.map { name, services in
-                let release = newest[name].map { "\($0.number)" + ($0.state == .done ? "" : " (\($0.state.rawValue))") }
+                let release = newest[name].map { "\($0.number)" + note(on: $0) }
                 let stopped = services.count(where: \.spec.isStopped)
                 var object: [String: JSONValue] = [
                     "Name": .string(name), "Services": .integer(Int64(services.count)),
                     "Stopped": .integer(Int64(stopped)),
                 ]
                 object["Release"] = newest[name].map { .integer(Int64($0.number)) }
+                object["Incomplete"] = newest[name]?.incomplete.map { .integer(Int64($0)) }
                 let sleeping = services.count(where: \.isSleeping)
                 if sleeping > 0 { object["Asleep"] = .integer(Int64(sleeping)) }
                 let isWaking = sleeping == 0 && services.contains(where: \.isWaking)
@@ -44,6 +45,12 @@ enum StackList: Command {
                     + (sleeping == 0 ? "" : " (\(sleeping) asleep)") + (isWaking ? " (waking)" : "")
                 return .init(cells: [name, count, release ?? ""], object: .object(object), id: name)
             })
+    }
+
+    /// Empty only if the stack runs the whole definition of the release.
+    private static func note(on release: StackRelease) -> String {
+        guard release.state == .done else { return " (\(release.state.rawValue))" }
+        return release.incomplete == nil ? "" : " (half deployed)"
     }
 }
 

@@ -250,6 +250,19 @@ struct ClusterSurveyTests {
         #expect(cluster.list().isEmpty)
     }
 
+    @Test func aFailedReleaseIsListedUntilItsStackIsNoLongerHalfDeployed() throws {
+        var cluster = try WatchedWorld()
+        for number in 1...5 {
+            var release = StackRelease(stack: "shop", number: number, reason: "deploy", at: cluster.world.now)
+            release.state = number <= 2 ? .failed : .done
+            release.endedAt = cluster.world.now
+            release.incomplete = [3, 4].contains(number) ? 1 : nil
+            try cluster.world.commit { try $0.put(release) }
+            let expected: [String] = number == 5 ? [] : ["release \(min(number, 2)) of shop failed: "]
+            #expect(cluster.findings().map(\.alert.reason) == expected)
+        }
+    }
+
     @Test func aFirstStartIsListedWhenItIsOverItsTime() throws {
         var cluster = try WatchedWorld()
         try cluster.world.add("db")

@@ -12,10 +12,7 @@ enum StackFindings {
     static func add(in snapshot: Snapshot, to findings: inout [Finding], _ time: inout SurveyTime) {
         let limits = AlertLimits(snapshot)
         for release in snapshot.all(StackRelease.self, where: { $0.state == .failed }) {
-            // Its own automatic rollback does not end the alert. Any other later release does.
-            let newest = snapshot.releases(of: release.stack).last
-            guard newest?.number == release.successor ?? release.number, newest == release || newest?.state != .failed
-            else { continue }
+            guard isCurrent(release, among: snapshot.releases(of: release.stack)) else { continue }
             let effects = findings.indices.filter { isEffect(findings[$0].alert, of: release) }
             let isPaused = effects.contains {
                 snapshot.get(Service.self, findings[$0].alert.object.id)?.isPaused == true
@@ -45,6 +42,15 @@ enum StackFindings {
             let alert = Alert(.repositoryProblem, about: object(settings.id), reason: reason)
             if let finding = limits.applied(to: Finding(alert, of: settings, snapshot)) { findings.append(finding) }
         }
+    }
+
+    /// A later release ends the alert, unless it is the automatic rollback or leaves the stack half deployed, as an edit does.
+    private static func isCurrent(_ failed: StackRelease, among releases: [StackRelease]) -> Bool {
+        guard let newest = releases.last, newest != failed else { return true }
+        if newest.number == failed.successor { return newest.state != .failed }
+        guard let first = newest.incomplete else { return false }
+        let cause = releases.last { $0.number >= first && $0.state == .failed && $0.successor == nil }
+        return failed.number == cause?.number ?? first
     }
 
     private static func object(_ stack: String) -> Alert.Object { Alert.Object("stack", name: stack, stack: stack) }
