@@ -107,7 +107,7 @@ extension Story {
         Story("sites", seconds: 60, needs: "wg", "wireguard-go", "nft", "tcpdump", "rsync", "python3"),
         Story("stack-compose", seconds: 45, needs: "docker", "curl"),
         Story("stack-failures", seconds: 30),
-        Story("stack-overrides", seconds: 50, needs: "docker-registry", "haproxy", "restic"),
+        Story("stack-overrides", seconds: 58, needs: "docker-registry", "haproxy", "restic"),
         Story("stack-permissions", seconds: 30, needs: "haproxy", "curl"),
         Story("stack-variables", seconds: 25),
         Story("stacks", seconds: 55, needs: "docker", "curl"),

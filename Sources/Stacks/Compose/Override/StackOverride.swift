@@ -60,10 +60,12 @@ public struct StackOverride: Codable, Sendable, Equatable {
     var replacements: [String: Replacement] = [:]
     /// By the IDs of the leaves; nil if an earlier version has written the override. Needs `CommandLevel.variableUse`.
     var originals: [String: Original]?
-    /// Whether the user has just changed it. It is not stored, and neither is the next.
+    /// Whether the user has just changed it. It is not stored, and neither are the next two.
     private(set) var isEdited = false
     /// The services that the user has just named. It is an error if one of them does not exist.
     private(set) var editedServices: Set<String> = []
+    /// The `labelNames` that the user has just added.
+    private(set) var addedLabels: [String: Set<String>] = [:]
 
     public init() {}
 
@@ -122,7 +124,11 @@ public struct StackOverride: Codable, Sendable, Equatable {
 
     private mutating func replace(by new: String) {
         guard new != text else { return }
+        let former = labelNames
         text = new
+        for (service, names) in labelNames {
+            addedLabels[service, default: []].formUnion(names.subtracting(former[service] ?? []))
+        }
         if !isEdited { revision += 1 }
         isEdited = true
     }

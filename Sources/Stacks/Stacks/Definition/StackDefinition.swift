@@ -175,6 +175,7 @@ package struct StackDefinition: Sendable {
             return release
         }
         release.override = override
+        release.stack.dropOptionsOfFormerRoutes(setBy: override)
         release.sourceContent = source
         if tracksVariables {
             release.knowsBasis = true

@@ -2,6 +2,7 @@ import APIClient
 import Compose
 import Model
 import Platform
+import RouteLabels
 
 /// The differences between a service and its definition: changes by hand, and what a failed release has deployed.
 extension ReleaseSpec {
@@ -77,14 +78,19 @@ extension ReleaseSpec {
                 var own = objects.asDefined(running, by: before, hasPortRanges: !change.service.portRanges.isEmpty)
                 // `docker stack deploy` reads them from the image.
                 own.taskTemplate.placement?.platforms = before.taskTemplate.placement?.platforms
-                let kept = try own.applying(changesFrom: before, to: after)
+                var kept = try own.applying(changesFrom: before, to: after)
+                // The options of a route leave with it.
+                for label in RouteLabels.optionsWithoutRoute(in: kept.labels ?? [:]) { kept.labels?[label] = nil }
                 return try SpecDifference.list(objects.naming(kept), objects.naming(written))
             }
             // A network that the caller may not read has no name to compare.
             let hasUnknownNetwork = (running.spec.taskTemplate.networks ?? []).contains { attachment in
                 !state.networks.contains { $0.id == attachment.target }
             }
+            // A protection that arrives with its route is kept, and does not come from the definition.
+            let protections = try SpecDifference.list(after, written).map(\.path)
             return (lists.first ?? []).filter { difference in
+                guard !protections.contains(difference.path) else { return false }
                 guard !hasUnknownNetwork || !difference.path.hasPrefix(bytes: "Networks") else { return false }
                 return (lists + [change.differences]).allSatisfy { $0.contains { $0.path == difference.path } }
             }.map { "\(name) \($0.path): \($0.text)" }

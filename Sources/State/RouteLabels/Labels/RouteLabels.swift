@@ -35,6 +35,11 @@ public enum RouteLabels {
         labels.keys.filter { parts(of: $0)?.list == $0 }.sorted()
     }
 
+    /// The names of the options whose list of routes is missing, sorted. Managers refuse such labels.
+    public static func optionsWithoutRoute(in labels: [String: String]) -> [String] {
+        labels.keys.filter { name in parts(of: name).map { labels[$0.list] == nil } ?? false }.sorted()
+    }
+
     /// Moves these labels from the containers to the service, whose own labels win.
     public static func moveToService(in spec: inout ServiceSpec) {
         guard let own = spec.taskTemplate.containerSpec?.labels, areIn(own) else { return }
@@ -88,7 +93,11 @@ public enum RouteLabels {
                 guard let (list, option) = parts(of: label) else {
                     throw RouteMistake("there is no such label. Use \(main) or \(namedPrefix)NAME")
                 }
-                guard labels[list] != nil else { throw RouteMistake("it needs the label \(RouteMistake.shown(list))") }
+                guard labels[list] != nil else {
+                    throw RouteMistake(
+                        "it needs the label \(RouteMistake.shown(list)). Add that, or set the option on the service that has the route"
+                    )
+                }
                 if let option {
                     try groups[list, default: RouteGroup()].set(option, to: value)
                 } else {

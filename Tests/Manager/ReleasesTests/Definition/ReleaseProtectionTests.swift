@@ -69,6 +69,48 @@ import Testing
         }
     }
 
+    /// Two services, of which one has the route.
+    private func files(routeAt holder: String) -> String {
+        let services = ["a", "b"].map { name in
+            let labels = name == holder ? "martlet.route: 'shop.test:80'" : ""
+            return "\(name): {image: 'app:1', labels: {\(labels)}, deploy: {replicas: 0}}"
+        }
+        return "services: {\(services.joined(separator: ", "))}"
+    }
+
+    @Test(arguments: [false, true])
+    func protectionMovesWithItsRouteToAnotherService(isByHand: Bool) async throws {
+        try await StackUsers.run { users in
+            try await users.deploy("shop", files(routeAt: "a"))
+            if isByHand {
+                try await users.update("shop_a") { $0.labels?[Self.label] = "10.1.0.0/16" }
+            } else {
+                try await users.edit("shop") {
+                    try $0.set(["deploy", "labels", Self.label], of: "a", to: "10.1.0.0/16")
+                }
+            }
+            for (holder, other) in [("b", "a"), ("b", "a"), ("a", "b")] {
+                let plan = try await users.deploy("shop", files(routeAt: holder))
+                #expect(plan.hazards.isEmpty && plan.setBack.isEmpty)
+                try await users.edit("shop") { try $0.set(["environment", "ROUTE"], of: "a", to: holder) }
+                #expect(try users.spec("shop_\(holder)").labels?[Self.label] == "10.1.0.0/16")
+                #expect(try users.spec("shop_\(other)").labels?[Self.label] == nil)
+            }
+        }
+    }
+
+    @Test func newProtectionForAServiceWithoutARouteIsRefused() async throws {
+        try await StackUsers.run { users in
+            try await users.deploy("shop", files(routeAt: "a"))
+            let failure = await #expect(throws: Failure.self) {
+                try await users.edit("shop") {
+                    try $0.set(["deploy", "labels", Self.label], of: "b", to: "10.1.0.0/16")
+                }
+            }
+            #expect(failure?.message.contains("it needs the label martlet.route") == true)
+        }
+    }
+
     @Test func renamedServiceLosesAProtectionThatOnlyItsFilesHad() async throws {
         try await StackUsers.run { users in
             try await users.deploy("shop", files(allow: "10.0.0.0/8"))
