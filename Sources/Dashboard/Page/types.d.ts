@@ -133,7 +133,7 @@ declare namespace Api {
   interface StackSettings {
     Stack: { Variables: Record<string, Variable>; Logins?: Labels; Upstream?: { URL: string; Problem?: string } };
     OverrideFile?: string; CommandValues?: CommandValue[]; EditableServices?: string[];
-    VariableStatuses?: Record<string, 'applied' | 'pending' | 'overridden' | 'unused'>;
+    VariableStatuses?: Record<string, 'applied' | 'pending' | 'withheld' | 'overridden' | 'unused'>;
   }
   interface Template { ID: string; Name?: string; Version?: string; Description?: string; Tags?: string[] }
   interface NewerImages {

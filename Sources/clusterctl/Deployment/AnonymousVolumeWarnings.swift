@@ -25,6 +25,7 @@ enum AnonymousVolumeWarnings {
     static func warnOfBindings(_ changes: StackChanges, _ session: Session) async {
         let singles = created(by: changes).filter {
             $0.hasOneSlot && $0.labels?["martlet.placement.lost-node"] != "replace"
+                && !ServiceProgram($0).isDatabaseClient
         }
         guard !singles.isEmpty else { return }
         let volumes = await volumes(session)

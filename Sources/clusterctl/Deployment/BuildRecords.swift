@@ -2,6 +2,7 @@ import APIClient
 import Compose
 import Model
 import Platform
+import Stacks
 
 /// Compares the sources of a stack's builds with those that its images were built from, which `Stack.sourcesLabel`
 /// records.
@@ -26,6 +27,25 @@ struct BuildRecords {
                 ?? Result { try BuildSources(build).fingerprint(among: records(of: build)) }
             read.append((build, result))
             current[key] = result
+        }
+    }
+
+    /// Labels the services that a failed release has not created, if the image that it has built for them is still the newest.
+    static func takeFromFailedReleases(for stack: inout Stack, besides present: [ServiceSpec], _ session: Session)
+        async throws
+    {
+        let names = Set(present.compactMap(\.name))
+        let absent = stack.services.indices.filter { !names.contains(stack.services[$0].name) }
+        guard !absent.isEmpty, stack.services.contains(where: { $0.build != nil }),
+            let basis = try await session.engine.basis(of: stack.name)
+        else { return }
+        for index in absent {
+            let service = stack.services[index]
+            guard let (image, sources) = basis.unfinishedBuild(for: service.name),
+                service.spec.namesImage(among: [image.familiarName])
+            else { continue }
+            if image.digest != nil, (try? await StackBuilds.isNewest(image, session)) != true { continue }
+            stack.services[index].spec.labels?[Stack.sourcesLabel] = sources
         }
     }
 

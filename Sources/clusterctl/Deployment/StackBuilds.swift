@@ -132,6 +132,11 @@ enum StackBuilds {
         }
     }
 
+    /// Whether the name of an image with a digest still stands for that image on this node.
+    static func isNewest(_ image: PinnedImage, _ session: Session) async throws -> Bool {
+        try await identity(of: image.description, session) == identity(of: image.name, session)
+    }
+
     /// Nil if the node has no such image.
     private static func identity(of image: String, _ session: Session) async throws -> String? {
         do {

@@ -117,7 +117,9 @@ struct StackDeployment {
 
     /// Adds the labels of `Stack.keepRecords`, and the request for new anonymous volumes.
     private func addRecords(to stack: inout Stack, _ session: Session) async throws {
-        stack.keepRecords(of: try await session.engine.services(inStack: stack.name).map(\.spec))
+        let present = try await session.engine.services(inStack: stack.name).map(\.spec)
+        stack.keepRecords(of: present)
+        if !draft.isEdit { try await BuildRecords.takeFromFailedReleases(for: &stack, besides: present, session) }
         await renewal?.apply(to: &stack, session)
     }
 

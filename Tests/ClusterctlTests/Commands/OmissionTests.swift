@@ -69,6 +69,25 @@ import Testing
             ])
     }
 
+    @Test func rollbackSaysWhichFilesInVolumesReturn() throws {
+        var release = ReleaseSpec(try stack("services: {app: {image: a}}"), prunes: true)
+        var running = release.stack.services[0].spec
+        func notes() -> [String] { StackRollback.notes(on: release, over: [running]) }
+        #expect(notes() == ["No data is restored: volumes stay as they are."])
+        running.renewal = "1"
+        #expect(notes().last?.contains("keep the files that a later --renew-anon-volumes has put there") == true)
+        release.stack.services[0].spec.renewal = ContainerSpec.renewalUndoPrefix + "1"
+        #expect(notes().count == 2 && notes()[0].hasSuffix("only these files return to their earlier version:"))
+    }
+
+    @Test(arguments: [
+        (["psql", "-c", "select 1"], true), (["sh", "-c", "sleep 1 && psql -f /a.sql"], true), ([], false),
+        (["/start.sh", "--user", "mysql"], false), (["sh", "-c", "psql -l; exec postgres"], false),
+    ])
+    func clientOfADatabaseIsKnownByItsCommand(words: [String], isClient: Bool) {
+        #expect(ServiceProgram(image: "postgres:17", words: words, environment: []).isDatabaseClient == isClient)
+    }
+
     @Test func theRecordsOfRunningServicesAreKept() throws {
         let text = "services: {app: {image: a}, other: {image: b}}"
         var running = try stack(text).services.map(\.spec)

@@ -175,6 +175,12 @@ import Testing
         #expect(try change("90", "90") == ["8080:80", "0:90"])
     }
 
+    @Test func longValuesAreCutAroundTheirDifference() throws {
+        let (start, shown) = (String(repeating: "x", count: 80), String(repeating: "x", count: 20))
+        let (old, new) = (try deploy("--user", start + "1"), try deploy("--user", start + "2"))
+        #expect(try SpecDifference.list(old, new).map(\.text) == ["…\(shown)1 -> …\(shown)2"])
+    }
+
     @Test func differencesShowDurationsWithUnits() throws {
         let old = try deploy("--stop-grace-period", "90s")
         let new = try deploy("--stop-grace-period", "250ms", "--restart-delay", "2s")

@@ -45,13 +45,15 @@ struct DirectoryChange {
                 "The data cannot be copied, because one directory contains the other. To keep it, go back to the previous settings. "
                 + "To take it along, put the new data directory in another volume"
         }
+        // A restart would stop the previous service, which clients use until the release is complete.
+        let restart = previous.service == run.service ? ", or run 'clusterctl service restart \(run.service)'" : ""
         let isEmpty = content != .olderFiles
         return EngineError(
             .conflict,
             "\(run.service) would start \(isEmpty ? "empty" : "on older files") in \(describe(new)), while "
                 + "\(previous.service == run.service ? "its data" : "the data of \(previous.service)") is in \(describe(old)). "
                 + "\(copying). To start \(isEmpty ? "empty" : "on the older files"), run 'clusterctl volume replace --empty \(words)'. "
-                + "Then deploy again, or run 'clusterctl service restart \(run.service)'")
+                + "Then repeat the deployment or rollback\(restart)")
     }
 
     private func describe(_ directory: DatabaseDirectory) -> String {

@@ -33,7 +33,7 @@ export const rollBackStack = (stack, number) => ({
     if (Errors?.length) throw new Error(Errors.map((error) => error.Message).join('\n'));
     return {
       hazards: Hazards,
-      view: [changeList(Changes), h('p.muted', 'Volumes stay as they are, and finished jobs do not run again.')],
+      view: [changeList(Changes), h('p.muted', 'No data is restored, and finished jobs do not run again.')],
       warnings: Warnings?.map((warning) => warning.Message),
       apply: () => startRelease(path`/cluster/stacks/${stack}/rollback?to=${to}`),
     };

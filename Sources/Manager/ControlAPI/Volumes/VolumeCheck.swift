@@ -149,14 +149,16 @@ struct VolumeCheck {
     private func anonymousNote(after: Snapshot) -> String? {
         let hasAny =
             mounts.contains { ($0.type ?? .volume) == .volume && $0.volumeName == nil }
-            || !after.volumes(ownedBy: after.firstTask(of: service).slotName).isEmpty
+            || !ServiceProgram(spec).isDatabaseClient
+                && !after.volumes(ownedBy: after.firstTask(of: service).slotName).isEmpty
         guard hasAny, spec.stack != nil, !spec.isJob, spec.group == nil, !spec.leavesDataBehind else { return nil }
+        let name = spec.name ?? service.id
         // Its named data keeps it there in any case, and the label would give that up too.
         if spec.isBoundByAnonymousVolumes, spec.taskTemplate.hasLocalVolume { return nil }
         return spec.isBoundByAnonymousVolumes
-            ? "the service keeps data in anonymous volumes, so its task stays on its node. Name the volumes in the file if the data "
+            ? "\(name) keeps data in anonymous volumes, so its task stays on its node. Name the volumes in the file if the data "
                 + "matters, or set the label \(PlacementLabels.lostNode)=replace if it does not"
-            : "anonymous volumes pass to the next task on the same node, but a task that moves starts with empty ones"
+            : "the anonymous volumes of \(name) pass to the next task on the same node, but a task that moves starts with empty ones"
     }
 
     private static func list(_ hosts: [String]) -> String {

@@ -34,18 +34,39 @@ struct ReleaseFailure {
     /// - Parameter failures: one for each service, the first one first.
     func text(of failures: [Failure], rollback: Rollback?) -> String {
         let (cause, details) = (failures.first?.message ?? "").cut(byte: "\n")
-        let sentence = String((cause.hasSuffix(".") ? cause.dropLast() : cause).prefix(Limits.headlineCharacters))
+        let general = String((cause.hasSuffix(".") ? cause.dropLast() : cause).prefix(Limits.headlineCharacters))
+        let sentence = namingRetry(in: general)
         let headline = ([sentence] + (rollback.map(outcome) ?? state)).joined(separator: ". ")
         var middle =
-            [details.map(String.init)].compactMap(\.self) + failures.prefix(Limits.services).dropFirst().map(\.message)
+            [details.map(String.init)].compactMap(\.self)
+            + failures.prefix(Limits.services).dropFirst().map { failure in
+                let (line, log) = failure.message.cut(byte: "\n")
+                return namingRetry(in: String(line)) + (log.map { "\n\($0)" } ?? "")
+            }
         if failures.count > Limits.services {
             middle.append("\(failures.count - Limits.services) more services have failed")
         }
         var advice = firstStartAdvice(isRolledBack: rollback != nil)
-        // The hints are for a stack that stays as it is.
-        if advice.isEmpty, rollback == nil { advice = [failures.first?.hint].compactMap(\.self) }
+        // The hints are for a stack that stays as it is, and for a cause that has no advice of its own.
+        if advice.isEmpty, rollback == nil, sentence == general {
+            advice = [failures.first?.hint].compactMap(\.self)
+        }
+        advice = advice.map(namingRetry)
         let log = String(middle.joined(separator: "\n").prefix(Limits.characters))
         return ([headline] + (log.isEmpty ? [] : [log]) + advice).joined(separator: "\n")
+    }
+
+    /// Replaces the general advice of nodes and waits, which do not know the release, by the step that repeats it.
+    private func namingRetry(in text: String) -> String {
+        var text = text
+        // A restart does not complete a release.
+        let restart = ", or run 'clusterctl service restart "
+        if case (let before, let rest?) = text.cut(bytes: restart) {
+            text = "\(before)\(rest.cut(byte: "'").after ?? "")"
+        }
+        if release.isRollback { text = text.replacing("Correct the files", with: "Correct the cause") }
+        return text.replacing("deploy again", with: release.retryAdvice)
+            .replacing("repeat the deployment or rollback", with: release.retryAdvice)
     }
 
     private func outcome(of rollback: Rollback) -> [String] {

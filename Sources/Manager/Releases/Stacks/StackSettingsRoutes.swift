@@ -80,6 +80,10 @@ enum StackSettingsRoutes {
                 }
                 if basis.release.state == .done {
                     answer.variableStatuses = basis.spec.statuses(of: settings.variables)
+                    for name in try basis.releases.withheldVariables(specOf: view.snapshot.spec(of:))
+                    where answer.variableStatuses?[name] == .applied {
+                        answer.variableStatuses?[name] = .withheld
+                    }
                 }
             }
             let secrets = view.snapshot.all(Secret.self) { $0.spec.labels?[StackLabel.name] == stack }

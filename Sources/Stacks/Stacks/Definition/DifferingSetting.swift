@@ -41,8 +41,8 @@ extension EngineClient {
         var list = DifferenceList(variables: settings.stack.variables)
         for (name, variable) in settings.stack.variables.sorted(by: { $0.key < $1.key }) {
             let status = settings.variableStatuses?[name] ?? .applied
-            guard status == .applied || status == .pending else { continue }
-            let value = variable.value + (status == .pending ? " (pending)" : "")
+            guard status != .unused, status != .overridden else { continue }
+            let value = variable.value + (status == .applied ? "" : " (\(status.rawValue))")
             list.add(name, of: nil, value: variable.isSecret ? nil : value, from: .variable)
         }
         if settings.override?.isEmpty == false, let source = try await source(of: release) {

@@ -1,3 +1,4 @@
+import APIClient
 package import Compose
 package import Model
 import Platform
@@ -9,6 +10,8 @@ package struct VariableUse: Codable, Sendable, Equatable {
         case applied
         /// It was set, changed or removed after the deployment.
         case pending
+        /// An edit has deployed it, but had to leave out a service that it changes. Only a deployment of the source completes it.
+        case withheld
         /// The deployment took another value from its own environment.
         case overridden
         /// Nothing reads it.
@@ -43,6 +46,11 @@ package struct VariableUse: Codable, Sendable, Equatable {
         for name in overridden where result[name] != nil { result[name] = .overridden }
         for name in pending(among: variables) { result[name] = .pending }
         return result
+    }
+
+    /// The names of the variables that have another value in an earlier definition, or none.
+    fileprivate func changed(since earlier: VariableUse?) -> Set<String> {
+        Set(digests.keys.filter { digests[$0] != earlier?.digests[$0] })
     }
 
     /// Notes that the definition has the current values of these variables.
@@ -86,7 +94,38 @@ extension ReleaseSpec {
     }
 }
 
+extension [StackRelease] {
+    /// The names of the variables whose changes have not reached a service, because the releases since then have spared it.
+    package func withheldVariables(specOf: (StackRelease) throws -> ReleaseSpec) throws -> Set<String> {
+        guard let inForce else { return [] }
+        let current = try specOf(inForce)
+        guard !current.spared.isEmpty, let use = current.variableUse else { return [] }
+        // The releases that were the basis of a later one, the newest first.
+        let firstDone = first { $0.state == .done }?.number ?? 0
+        let specs = try filter { $0.state == .done || $0.number < firstDone }.reversed().map(specOf)
+        let definitions = specs.map(\.definedSpecs)
+        var result: Set<String> = []
+        for name in current.spared {
+            let written = specs.firstIndex { !$0.spared.contains(name) } ?? specs.count - 1
+            for index in 0..<written {
+                guard var later = definitions[index][name], let earlier = definitions[index + 1][name] else { continue }
+                later.keepRecords(of: earlier)
+                guard try !SpecDifference.list(earlier, later).isEmpty else { continue }
+                let changed = specs[index].variableUse?.changed(since: specs[index + 1].variableUse) ?? []
+                result.formUnion(changed.intersection(use.changed(since: specs[written].variableUse)))
+            }
+        }
+        return result
+    }
+}
+
 extension Omission {
+    /// Names variables that an edit could not give to all services; nil for none.
+    package init?(withheldVariables names: [String], after release: StackRelease) {
+        guard let pending = Omission(pendingVariables: names, of: release.stack) else { return nil }
+        self.init(pending.change + ", for a service that only a deployment starts", remedy: release.redeployAdvice)
+    }
+
     /// Names stored variables that the tasks of a stack do not have yet; nil for none.
     package init?(pendingVariables names: [String], of stack: String) {
         guard !names.isEmpty else { return nil }

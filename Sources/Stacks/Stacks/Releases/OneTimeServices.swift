@@ -143,9 +143,8 @@ extension EngineClient {
         }
         return present.filter { service in
             let (spec, name) = (service.spec, service.name ?? "")
-            return restarted.contains(name) && !withheld.contains(name)
-                && !(spec.isStopped || spec.isJob || spec.group?.role == .before || spec.isNeverRestarted)
-                && (chosen.contains(name) || !rule.hasFinished(service))
+            return restarted.contains(name) && !withheld.contains(name) && spec.restartObstacle == nil
+                && (chosen.contains(name) || !(spec.isJob || spec.isNeverRestarted || rule.hasFinished(service)))
         }
     }
 }
@@ -171,6 +170,15 @@ extension Service {
 extension ServiceSpec {
     /// Whether a schedule or a command starts the job, and not a deployment.
     var waitsForTrigger: Bool { ["martlet.schedule", "martlet.job.parameters"].contains { labels?[$0] != nil } }
+
+    /// Why `stack restart` leaves the service alone even if it is named, and what to do; nil if it does not.
+    package var restartObstacle: String? {
+        if isStopped { return "it is stopped. Run 'clusterctl stack start \(stack ?? "") \(nameInStack)'" }
+        if let group, group.role == .before {
+            return "it runs before each task of \(group.service). Restart that service"
+        }
+        return isJob && waitsForTrigger ? "only its schedule or 'clusterctl job run \(name ?? "")' starts it" : nil
+    }
 
     /// Members of a group run whenever the tasks of their main service start.
     fileprivate var isStartedByDeployment: Bool { group == nil && !waitsForTrigger }

@@ -1,4 +1,6 @@
+import APIClient
 package import Model
+import Platform
 
 /// What the releases of one stack say about its state. The oldest comes first.
 extension [StackRelease] {
@@ -69,8 +71,27 @@ extension StackRelease {
     var hasBegunToWrite: Bool { (data == nil || data?.savedAt != nil) && dataRollback?.phase != .fetching }
 
     /// How a user deploys the stack's source again, as an imperative clause.
-    var redeployAdvice: String {
+    package var redeployAdvice: String {
         if template != nil { return "Run 'clusterctl app upgrade \(stack)'" }
         return source == nil ? "Run 'clusterctl stack deploy \(stack)'" : "Push a commit"
+    }
+
+    /// How a user repeats this release after its failure, as an imperative clause in lower case.
+    package var retryAdvice: String {
+        // No command repeats the return to a half-deployed state.
+        if isRollback, !reason.hasPrefix(bytes: "rollback of ") {
+            // Data that has returned must not be replaced a second time.
+            if let dataRollback, dataRollback.phase != .done { return "run '\(dataRollbackCommand)'" }
+            return "run 'clusterctl stack rollback \(stack) --to \(origin)'"
+        }
+        // A release does not have the arguments of these commands, which may be secret.
+        switch reason.cut(byte: " ").before {
+        case "edit", "env": return "repeat your 'clusterctl stack \(reason)' command"
+        case "restore": return "repeat your 'clusterctl backup restore' command"
+        case "upgrade" where template == nil, "update": return "run 'clusterctl stack upgrade \(stack)'"
+        case "deploy" where template == nil && source == nil:
+            return "run 'clusterctl stack deploy \(stack)' with the same options"
+        default: return redeployAdvice.firstLowercased
+        }
     }
 }

@@ -60,7 +60,7 @@ struct DependencyWait {
             if let problem {
                 throw Failure(
                     await FailureCause.message(reading, convergence, symptom: problem, engine),
-                    hint: "Run 'clusterctl service logs \(name)' for details. Correct it and deploy again.")
+                    hint: ConvergenceFailure.detailsHint(for: name, convergence) + " Correct it and deploy again.")
             }
             if isFirstReading {
                 report(.init("\(dependent) waits for \(name) to be \(Self.word(condition))", isProgress: true))

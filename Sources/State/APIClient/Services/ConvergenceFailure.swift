@@ -79,9 +79,15 @@ package enum ConvergenceFailure {
                 "\n  " + ConvergenceView.text(line, withReason: !line.isRejection || !message.contains(line.reason))
         }
         if convergence.lines.isEmpty { message += ", no tasks created yet" }
-        let hint =
-            "Run 'clusterctl service ps \(name) --all --no-trunc' or 'clusterctl service logs \(name)' for details.\n"
-        return Failure(message, hint: hint + nextStep(service, convergence, isRollback: isRollback, stack))
+        let step = nextStep(service, convergence, isRollback: isRollback, stack)
+        return Failure(message, hint: detailsHint(for: name, convergence) + "\n" + step)
+    }
+
+    /// The commands that show more about a failure. Tasks that their nodes have rejected have no log.
+    package static func detailsHint(for name: String, _ convergence: Convergence) -> String {
+        let open = convergence.lines.filter { !$0.isDone }
+        let logs = !open.isEmpty && open.allSatisfy(\.isRejection) ? "" : " or 'clusterctl service logs \(name)'"
+        return "Run 'clusterctl service ps \(name) --all --no-trunc'\(logs) for details."
     }
 
     private static func nextStep(_ service: Service, _ convergence: Convergence, isRollback: Bool, _ stack: String?)

@@ -23,6 +23,8 @@ package struct SpecDifference: Equatable {
         "Delay", "Interval", "Monitor", "StartInterval", "StartPeriod", "StopGracePeriod", "Timeout", "Window",
     ]
     private static let longestValue = 60
+    /// The characters before the first difference that an excerpt of a long value shows.
+    private static let context = 20
 
     /// The settings in which the later specification differs; members that say nothing are as good as none.
     package static func list(_ earlier: ServiceSpec, _ later: ServiceSpec) throws -> [SpecDifference] {
@@ -53,7 +55,7 @@ package struct SpecDifference: Equatable {
             // Tokens of log servers are among them.
             text = "changed"
         } else {
-            text = "\(shown(earlier, name)) -> \(shown(later, name))"
+            text = excerpts(shown(earlier, name), shown(later, name)).joined(separator: " -> ")
         }
         let isTask = path.first == "TaskTemplate"
         result.append(
@@ -89,9 +91,16 @@ package struct SpecDifference: Equatable {
         let added = later.subtracting(earlier).map { shown($0, name) }
         // Values of variables may be passwords.
         let changed = Set(removed).intersection(added)
-        let words =
-            changed.sorted().map { "\($0) changed" } + added.filter { !changed.contains($0) }.sorted().map { "+ \($0)" }
-            + removed.filter { !changed.contains($0) }.sorted().map { "- \($0)" }
+        func listed(_ values: [String], beside others: [String]) -> [String] {
+            values.filter { !changed.contains($0) }.sorted().map { value in
+                let short = Terminal.truncated(value, to: longestValue)
+                let twin = others.first { Terminal.truncated($0, to: longestValue) == short }
+                return twin.map { excerpts(value, $0)[0] } ?? short
+            }
+        }
+        var words = changed.sorted().map { "\(Terminal.truncated($0, to: longestValue)) changed" }
+        words += listed(added, beside: removed).map { "+ \($0)" }
+        words += listed(removed, beside: added).map { "- \($0)" }
         return words.joined(separator: ", ")
     }
 
@@ -112,7 +121,17 @@ package struct SpecDifference: Equatable {
             text = "\(published)\(value["TargetPort"]?.plain ?? "")/\(value["Protocol"]?.text ?? "tcp")"
         default: text = value.plain
         }
-        return Terminal.truncated(Terminal.harmless(text), to: longestValue)
+        return Terminal.harmless(text)
+    }
+
+    /// Shortens two values so that their first difference stays visible.
+    private static func excerpts(_ earlier: String, _ later: String) -> [String] {
+        let common = zip(earlier, later).prefix { $0 == $1 }.count
+        let isLong = [earlier, later].contains { Terminal.truncated($0, to: longestValue) != $0 }
+        let skipped = isLong && common > context + 1 ? common - context : 0
+        return [earlier, later].map {
+            Terminal.truncated((skipped > 0 ? "…" : "") + $0.dropFirst(skipped), to: longestValue)
+        }
     }
 }
 

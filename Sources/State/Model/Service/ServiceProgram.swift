@@ -13,6 +13,10 @@ package struct ServiceProgram: Equatable {
         "postgres", "pg_ctl", "pg_ctlcluster", "mysqld", "mysqld_safe", "mariadbd", "mariadbd-safe", "mongod",
         "redis-server", "valkey-server",
     ]
+    private static let clients: Set = [
+        "psql", "pg_dump", "pg_dumpall", "pg_restore", "createdb", "mysql", "mysqldump", "mariadb", "mariadb-dump",
+        "mongo", "mongosh", "mongodump", "mongorestore", "redis-cli", "valkey-cli",
+    ]
     /// The options by which these servers are given their data directory.
     private static let directoryOptions: Set = ["-D", "--pgdata", "--datadir", "--dbpath", "--dir"]
     /// Programs that take the name of a user, and run the words after it as a command.
@@ -60,6 +64,17 @@ package struct ServiceProgram: Equatable {
 
     /// Whether its command names a database server.
     package var namesServer: Bool { server != nil }
+
+    /// Whether it uses the image of a database only for a client such as `psql`. The volume that the image declares then stays empty.
+    package var isDatabaseClient: Bool {
+        guard isDatabase, !namesServer, words.first?.hasPrefix(bytes: "-") == false else { return false }
+        // `mysql` is also the name of a user.
+        let all = [""] + words.flatMap(\.words).map { String($0.split(byte: "/").last ?? "") }
+        return zip(all, all.dropFirst()).contains { before, word in
+            Self.clients.contains(word)
+                && (["", "-c", "-ec", "exec", "&&", "|"].contains(before) || before.hasSuffix(";"))
+        }
+    }
 
     /// Whether it is Redis or Valkey, which mostly serve as caches.
     package var isKeyValueStore: Bool { isProduct("redis", "valkey") }

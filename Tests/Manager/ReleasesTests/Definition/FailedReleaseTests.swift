@@ -120,6 +120,61 @@ import Testing
         }
     }
 
+    @Test(arguments: [true, false]) func variableOfAFailedMigrationIsWithheldUntilADeployment(hasWorked: Bool)
+        async throws
+    {
+        func file(replicas: Int) -> [String] {
+            [
+                "migrate: {image: 'web:1', restart: 'no', command: ['${CMD:-false}'], deploy: {replicas: \(replicas)}}",
+                "other: {image: 'web:1', user: '${WHO:-a}', deploy: {replicas: 0}}",
+                "web: {image: 'web:1', deploy: {replicas: 0}, \(Self.awaitsMigration)}",
+            ]
+        }
+        try await Shop.run { shop in
+            if hasWorked { try await shop.deploy(file(replicas: 0)) }
+            try await shop.deploy(file(replicas: 1))
+            for (name, value) in [("CMD", "true"), ("WHO", "b")] {
+                try await shop.users.store(name, value)
+                try await shop.send(
+                    try await shop.engine.edit(of: "shop", reason: "env") { $0.appliesVariables = true })
+                #expect(try await shop.users.shopSettings.variableStatuses?["CMD"] == .withheld)
+            }
+            #expect(try await shop.users.shopSettings.variableStatuses?["WHO"] == .applied)
+            try await shop.deploy(file(replicas: 0))
+            #expect(try await shop.users.shopSettings.variableStatuses == ["CMD": .applied, "WHO": .applied])
+        }
+    }
+
+    @Test func failedReleaseKnowsTheSourcesOfAServiceThatItHasNotCreated() async throws {
+        try await Shop.run { shop in
+            let lines =
+                ["x-martlet: {timeout: 100ms}", "services:"] + Self.migration(1, completes: false).map { "  " + $0 }
+            let text = ComposeText(
+                compose: lines.joined(separator: "\n"), settings: try await shop.engine.settings(of: "shop"))
+            var release = try text.definition(of: "shop").release(prunes: true)
+            let index = try #require(release.stack.services.firstIndex { $0.key == "web" })
+            release.stack.services[index].spec.labels?[Stack.sourcesLabel] = "1.2"
+            try await shop.send(release)
+            let basis = try #require(try await shop.engine.basis(of: "shop"))
+            #expect(shop.specs["shop_web"] == nil && basis.unfinishedBuild(for: "shop_web")?.sources == "1.2")
+            #expect(basis.unfinishedBuild(for: "shop_migrate") == nil)
+        }
+    }
+
+    @Test func restartRunsAServiceThatIsNeverRestartedOnlyIfItIsNamed() async throws {
+        try await Shop.run { shop in
+            try await shop.deploy(Self.first + ["migrate: {image: 'web:1', restart: 'no', deploy: {replicas: 0}}"])
+            func restarted(_ named: String...) async throws -> [String] {
+                try await shop.engine.servicesToRestart(in: "shop", named: named).compactMap(\.name)
+            }
+            #expect(try await restarted() == ["shop_web"])
+            #expect(try await restarted("migrate") == ["shop_migrate"])
+            try await shop.users.update("shop_web") { $0.isStopped = true }
+            #expect(try await restarted("web").isEmpty)
+            #expect(shop.specs["shop_web"]?.restartObstacle == "it is stopped. Run 'clusterctl stack start shop web'")
+        }
+    }
+
     @Test(arguments: 1...4) func rollbackRestoresAMigrationWithoutRunningIt(proposalsOfFirstLeader: Int) async throws {
         try await Shop.run { shop in
             try await shop.deploy(Self.migration(1))

@@ -1,11 +1,12 @@
 import Model
 import Platform
-import Store
 import Testing
 
 @testable import APIClient
 @testable import ManagerTestSupport
 @testable import Planning
+@testable import Releases
+@testable import Store
 
 @Suite(.timeLimit(.minutes(15))) struct ReleaseFailureTests {
     /// No planner runs, so only a service with replicas fails.
@@ -54,6 +55,23 @@ import Testing
         try await cluster.deploy(file(3, broken + "\n  new: {image: 'web:1', depends_on: [web]}"))
         let third = try #require(cluster.releases.last?.failure?.lines.first)
         #expect(third.hasSuffix(". api still runs release 2. web still runs release 1. new was not created"))
+    }
+
+    @Test(arguments: [
+        ("rollback to 1", 1, "run 'clusterctl stack rollback shop --to 1'"),
+        ("deploy", 3, "run 'clusterctl stack deploy shop' with the same options"),
+        ("env", 3, "repeat your 'clusterctl stack env' command"),
+    ])
+    func adviceNamesTheCommandThatRepeatsTheRelease(reason: String, origin: Int, step: String) {
+        var release = StackRelease(stack: "shop", number: 3, reason: reason, at: .zero)
+        release.origin = origin
+        let wording = ReleaseFailure(release: release, changed: [], snapshot: Snapshot(schema: .cluster))
+        let hint = "Correct it and deploy again."
+        let refusal =
+            "db would start empty. Then repeat the deployment or rollback, or run 'clusterctl service restart shop_db'"
+        #expect(wording.text(of: [Failure(refusal, hint: hint)], rollback: nil) == "db would start empty. Then \(step)")
+        let crash = wording.text(of: [Failure("db exited\n  | deploy again", hint: hint)], rollback: nil)
+        #expect(crash == "db exited\n  | deploy again\nCorrect it and \(step).")
     }
 
     @Test(arguments: [FirstStart.State.running, .failed])

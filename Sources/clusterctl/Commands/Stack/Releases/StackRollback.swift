@@ -45,7 +45,7 @@ enum StackRollback: Command {
             throw try await StackReleases.lack(of: stack, session)
         }
         let release: ReleaseSpec
-        let remarks: [String]
+        var remarks: [String] = []
         if arguments.flag("with-data") {
             path.append("data")
             let partial: [(String, String?)] = arguments.flag("partial") ? [("partial", "1")] : []
@@ -58,12 +58,13 @@ enum StackRollback: Command {
             remarks = notes(on: plan)
         } else {
             release = try await session.engine.fetch(ReleaseSpec.self, path, query: query)
-            remarks = notes(on: release)
         }
         let check = try await StackCheck.passed(by: release, session.engine) { try release.changes(from: $0) }
+        let present = check.state.services(of: stack)
+        if !arguments.flag("with-data") { remarks = notes(on: release, over: present.map(\.spec)) }
         session.console.warn(of: check.changes.warnings + release.keptProtections)
         let hazards = await session.engine.hazards(
-            of: release, over: check.state.services(of: stack), returnsData: arguments.flag("with-data"))
+            of: release, over: present, returnsData: arguments.flag("with-data"))
         guard !arguments.flag("plan") else {
             let commit = release.source.map { ", commit \($0.commit.prefix(8))" } ?? ""
             let lines =
@@ -85,6 +86,9 @@ enum StackRollback: Command {
         if let timeout = try arguments.nanoseconds("timeout") { query.append(("timeout", "\(timeout)")) }
         let progress = try await session.engine.fetch(ReleaseProgress.self, path, query: query, method: .post)
         try await ReleaseFollower(arguments, session).follow(progress)
+        // Nodes compare the volumes with the images when the tasks start.
+        guard !arguments.flag("detach") else { return }
+        session.console.warn(of: await OutdatedVolumes.omissions(of: release.stack, session.engine).map(\.description))
     }
 
     private static func notes(on plan: DataRollbackSummary) -> [String] {
@@ -96,9 +100,38 @@ enum StackRollback: Command {
     }
 
     /// The limits of a rollback without data.
-    static func notes(on release: ReleaseSpec) -> [String] {
+    static func notes(on release: ReleaseSpec, over present: [ServiceSpec]) -> [String] {
+        var (returning, kept) = (Set<String>(), [String]())
+        for service in release.stackToWrite.services {
+            guard let running = present.first(where: { $0.name == service.name }) else { continue }
+            let mounts = running.taskTemplate.containerSpec?.mounts ?? []
+            for mount in service.spec.taskTemplate.containerSpec?.mounts ?? [] {
+                guard let options = mount.volumeOptions, let seed = options.seed, seed.updates == true,
+                    let current = mounts.first(where: { $0.source == mount.source }),
+                    current.volumeOptions?.seed?.image != seed.image
+                else { continue }
+                let path = options.labels?[ProjectVolume.pathLabel] ?? "the project"
+                returning.insert(
+                    "  those of \(path) in the volume \(mount.source ?? ""), unless a task has written them")
+            }
+            guard let request = running.renewal, !request.hasPrefix(bytes: ContainerSpec.renewalUndoPrefix) else {
+                continue
+            }
+            if service.spec.renewal == ContainerSpec.renewalUndoPrefix + request {
+                returning.insert("  those that --renew-anon-volumes has replaced for \(service.name)")
+            } else if service.spec.renewal == nil {
+                kept.append(
+                    "The anonymous volumes of \(service.name) keep the files that a later --renew-anon-volumes has put there. For those "
+                        + "of the earlier image, run 'clusterctl stack restart --renew-anon-volumes \(release.stack.name) \(service.key)' afterwards."
+                )
+            }
+        }
+        let volumes =
+            returning.isEmpty
+            ? ["No data is restored: volumes stay as they are."]
+            : ["No data is restored. In volumes, only these files return to their earlier version:"]
+                + returning.sorted()
         let jobs = release.restored ?? release.stack.services.map(\.name).filter(release.spared.contains)
-        return ["No data is restored: volumes stay as they are."]
-            + (jobs.isEmpty ? [] : ["Jobs do not run again: \(jobs.joined(separator: ", "))."])
+        return volumes + kept + (jobs.isEmpty ? [] : ["Jobs do not run again: \(jobs.joined(separator: ", "))."])
     }
 }

@@ -35,6 +35,7 @@ enum StackEnv: Command {
             "Compose files read the variables as ${NAME}. In a stack without such files, all processes get them.",
             "For a stack from git or from a template, a change is a new release. Other stacks get it with --apply or their next deployment.",
             "ls shows a variable as pending until the tasks have it. A restart does not apply it.",
+            "It is withheld if --apply had to leave out a service, such as a failed migration. Deploy the stack to complete it.",
             "The release changes only what the variables change. If it fails, the variables are restored. A variable that no service gets is reported.",
             "With --secret alone, 'service inspect' shows the value of ${NAME}. --as-variable hides it under environment, but not in a command or a label.",
             "get prints a value, also that of a secret.",
@@ -86,7 +87,7 @@ enum StackEnv: Command {
             var settings = try await session.engine.settings(of: stack)
             if arguments.flag("previews") { settings.variableStatuses = nil }
             try session.show(listing(settings.stack[keyPath: path], settings.variableStatuses))
-            return warnOfPending(in: settings, session)
+            return await warnOfPending(in: settings, session)
         }
         guard action != "get" else {
             let variables = try await session.engine.settings(of: stack).stack[keyPath: path]
@@ -107,11 +108,13 @@ enum StackEnv: Command {
     }
 
     /// Names the variables whose changes the tasks do not have yet.
-    static func warnOfPending(in settings: PushSettings, _ session: Session) {
-        guard let omission = Omission(pendingVariables: settings.pendingVariables, of: settings.stack.id) else {
-            return
+    static func warnOfPending(in settings: PushSettings, _ session: Session) async {
+        var omissions = [Omission(pendingVariables: settings.pendingVariables, of: settings.stack.id)]
+        let withheld = (settings.variableStatuses ?? [:]).filter { $0.value == .withheld }.keys.sorted()
+        if !withheld.isEmpty, let release = try? await session.engine.releases(of: settings.stack.id).basis {
+            omissions.append(Omission(withheldVariables: withheld, after: release))
         }
-        session.console.warn(of: [omission.description])
+        session.console.warn(of: omissions.compactMap { $0?.description })
     }
 
     static func valuesOfFile(_ arguments: Arguments) throws -> [(String, String)] {

@@ -33,7 +33,7 @@ struct VariableChange {
         let isDue = arguments.flag("apply") && (former.variableStatuses == nil || !former.pendingVariables.isEmpty)
         guard changesOverride || edited.stack != former.stack || isDue else {
             session.console.line("The variables of \(stack) are as they were")
-            return StackEnv.warnOfPending(in: former, session)
+            return await StackEnv.warnOfPending(in: former, session)
         }
         // Nobody may know a generated password, and the template generates another one.
         if releases.followTemplate, !arguments.flag("plan"),
