@@ -104,6 +104,7 @@ package enum VolumeBinder {
         guard !records.isEmpty else { return }
         let places = task.dataMounts(nodeID: node.id, node.description)
         let mounts = task.spec.containerSpec?.mounts ?? []
+        let before = records.flatMap { $0.uses ?? [] }.filter { $0.slot == task.slotName }
         for var record in records {
             let isHere = record.nodeID == node.id
             var own = places.filter { isHere && $0.name == record.volume.name }.map {
@@ -117,7 +118,14 @@ package enum VolumeBinder {
             let others = (record.uses ?? []).filter { $0.slot != task.slotName && record.slots.contains($0.slot) }
             let uses = (others + own).sorted { ($0.slot, $0.target) < ($1.slot, $1.target) }
             record.uses = uses.isEmpty ? nil : uses
-            record.replacements?.removeAll { choice in !uses.contains { Files.isWithin(choice.former, $0.source) } }
+            // A choice ends with the last use of its place, or when a slot that has followed it returns.
+            record.replacements?.removeAll { choice in
+                !uses.contains { Files.isWithin(choice.former, $0.source) }
+                    || own.contains { now in
+                        now.source == choice.former
+                            && before.contains { $0.target == now.target && $0.source == choice.next }
+                    }
+            }
             draft.put(volume: record)
         }
     }

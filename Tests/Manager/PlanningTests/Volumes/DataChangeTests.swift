@@ -66,6 +66,17 @@ struct DataChangeTests {
         #expect(task.nodeID == "node2" || !copies)
     }
 
+    @Test func choiceEndsWhenItsServiceReturnsToAPlaceThatAnotherStillUses() throws {
+        var test = try running(with: "old")
+        try test.add("neighbor", ["old:/data"], on: "node2")
+        try test.settle()
+        try choose(VolumeReplacement(of: "old", by: "new", copies: false), &test)
+        for source in ["new", "old"] { _ = try change(&test, to: source) }
+        var next = try #require(test.world.snapshot.get(Service.self, "db")?.example(slot: 1))
+        next.spec.containerSpec?.mounts = FolderWorld.mounts(["new:/data"])
+        #expect(DataChange.all(of: next, test.world.snapshot).map { $0.warning != nil } == [true])
+    }
+
     @Test func chosenCopyThatIsImpossibleIsRefusedWithTheReason() throws {
         var test = try running(with: "/srv/db")
         try choose(VolumeReplacement(of: "/srv/db", by: "/srv/db/new", copies: true), &test)
