@@ -29,7 +29,7 @@ extension Story {
         Story("dashboard-site", seconds: 40, needs: "haproxy", "python3"),
         Story("data-changes", seconds: 25, needs: "restic"),
         Story("data-guard", seconds: 35, needs: "docker", "btrfs", "restic"),
-        Story("database-files", seconds: 30),
+        Story("database-files", seconds: 48, needs: "restic"),
         Story("demo", seconds: 55, script: "deploy/demo/run", cleanup: "deploy/demo/down"),
         Story("devices", seconds: 10, needs: "docker"),
         Story("docker-cli", seconds: 35, needs: "docker"),

@@ -149,6 +149,36 @@ struct DatabaseCheckTests {
         await node.close()
     }
 
+    @Test(arguments: ["alone", "with the new volume", "before a start", "during a run"])
+    func restoreOfThePreviousVolumeExcusesAStartOnlyIfNoServerHasRunSince(when: String) async throws {
+        let node = try await TestNode.open(try TestFolder())
+        func database(_ name: String, choosing choice: VolumeReplacement? = nil) throws -> ContainerSpecification {
+            var result = try server(name, on: name, node, choosing: choice)
+            result.usersOwner = "stack shop"
+            result.database?.stackServices = [name]
+            return result
+        }
+        func restore(_ name: String) async throws {
+            try await node.engine.containerVolumes.remove(name)
+            var volume = Volume(name: name)
+            volume.arrivedBy = "restore"
+            try await node.engine.containerVolumes.install(volume, from: nil)
+            try Files.write(node.engine.volumes.local.data(name) + "/rows", Array("1".utf8))
+        }
+        try await node.engine.remove(try await node.run(database("old")), force: true)
+        try Files.write(node.engine.volumes.local.data("old") + "/rows", Array("1".utf8))
+        let renamed = try await node.run(database("new", choosing: .init(of: "old", by: "new", copies: true)))
+        if when == "during a run" { try await restore("old") }
+        try await node.engine.remove(renamed, force: true)
+        if when != "during a run" { try await restore("old") }
+        if when == "with the new volume" { try await restore("new") }
+        if when == "before a start" { try await node.engine.remove(try await node.run(database("new")), force: true) }
+        if when == "alone" { try await node.engine.remove(try await node.run(database("old")), force: true) }
+        let older = when == "alone" ? "new" : "old"
+        #expect(await refusal(of: try database(older), node).hasPrefix("\(older) would start on older files"))
+        await node.close()
+    }
+
     @Test func databaseChangesItsVolumeOnlyAfterAChoice() async throws {
         let node = try await TestNode.open(try TestFolder())
         let rows = { (volume: String) in node.engine.volumes.local.data(volume) + "/rows" }

@@ -104,6 +104,7 @@ extension ContainerEngine {
         let (id, specification) = (record.id, record.specification)
         let (paths, cgroups, runtime) = (paths(id), cgroups, runtimes.maker(of: id))
         let (group, monitorGroup) = (cgroupPath(id, specification.options), monitorCgroupPath(id))
+        await rememberExit(of: record)
         await releases.enter()
         defer {
             releases.leave()

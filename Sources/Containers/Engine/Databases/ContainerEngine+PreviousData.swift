@@ -25,7 +25,7 @@ extension ContainerEngine {
             if let open = changes.first(where: { !rules.acceptsAnyData && !Self.isDecided($0, for: container) }) {
                 undecided = undecided ?? open
             } else if !changes.isEmpty
-                || previous.directories.contains(where: { run.directories.contains(where: $0.isSame) })
+                || (previous.directories + (undecided == nil ? previous.left : [])).contains(where: run.uses)
             {
                 return try follow(previous, with: changes, in: container.id)
             }
@@ -107,13 +107,19 @@ extension ContainerEngine {
             else { return nil }
             content = .nothing
         } else if let present = await entries(of: new, besides: old),
-            present.isEmpty || previous.left.contains(where: { $0.isSame(as: new) && $0.arrivedBy == arrival(of: new) })
+            present.isEmpty || previous.left.contains(where: { $0.isSame(as: new) && !isRestored($0, after: previous) })
         {
             content = present.isEmpty ? .nothing : .olderFiles
         } else {
             return nil
         }
         return DirectoryChange(previous: previous, run: run, old: old, new: new, content: content)
+    }
+
+    /// Whether a restore or a move has replaced a directory that a run has left, and not its current ones, since its server last ran.
+    private func isRestored(_ left: DatabaseDirectory, after previous: DatabaseRun) -> Bool {
+        left.arrivedBy != arrival(of: left) && previous.directories.allSatisfy { $0.arrivedBy == arrival(of: $0) }
+            && !table.all.contains { $0.isAlive && previous.isOfSlot($0) }
     }
 
     /// Whether a directory has files about which a user is asked.
@@ -226,11 +232,22 @@ extension ContainerEngine {
         }
     }
 
-    /// If the file cannot be written, the change lasts until the daemon ends. A full disk must not keep a database from starting.
+    /// Notes that a server has outlasted the restores of the directories that it had left, so those have older files again.
+    func rememberExit(of container: ContainerRecord) async {
+        guard container.startedAt != nil, databaseHistory.noteArrivals(leftBy: container, arrival(of:)) else { return }
+        await writeHistory()
+    }
+
     private func remember(_ server: DatabaseServer, at time: Timestamp) async {
         guard var run = DatabaseRun(server, at: time) else { return }
         for index in run.directories.indices { run.directories[index].arrivedBy = arrival(of: run.directories[index]) }
         databaseHistory.add(run)
+        databaseHistory.noteArrivals(leftBy: server.container, arrival(of:))
+        await writeHistory()
+    }
+
+    /// If the file cannot be written, the change lasts until the daemon ends. A full disk must not keep a database from starting.
+    private func writeHistory() async {
         await historyWrites.enter()
         defer { historyWrites.leave() }
         do {

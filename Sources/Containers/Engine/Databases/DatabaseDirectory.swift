@@ -12,7 +12,7 @@ struct DatabaseDirectory: Codable, Sendable, Equatable {
     /// The directory's path below the mount.
     var rest: [String] = []
     var isAnonymous = false
-    /// The operation that had brought the files to this node when the server used them. A restore changes it.
+    /// The operation that had brought the files to this node when the database last ran, here or elsewhere. A restore changes it.
     var arrivedBy: String?
 
     /// Its path below the source.

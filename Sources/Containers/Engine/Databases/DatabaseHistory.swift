@@ -34,6 +34,15 @@ struct DatabaseHistory: Codable, Sendable, Equatable {
         runs = (runs + [run]).suffix(Self.limit)
     }
 
+    /// Updates `arrivedBy` of the directories that a container's slot has left. Returns whether that has changed anything.
+    @discardableResult
+    mutating func noteArrivals(leftBy container: ContainerRecord, _ arrival: (DatabaseDirectory) -> String?) -> Bool {
+        guard let index = runs.lastIndex(where: { $0.isOfSlot(container) }) else { return false }
+        let before = runs[index].left
+        for (place, directory) in before.enumerated() { runs[index].left[place].arrivedBy = arrival(directory) }
+        return runs[index].left != before
+    }
+
     /// The runs whose data a new one may be expected to have, the most likely first.
     ///
     /// That is the last run of its slot, unless a service that has left the stack has taken over from it since. A slot that is new

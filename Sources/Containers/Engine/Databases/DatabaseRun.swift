@@ -33,6 +33,13 @@ struct DatabaseRun: Codable, Sendable, Equatable {
             || !directories.elementsEqual(other.directories) { $0.isSame(as: $1) }
     }
 
+    func uses(_ directory: DatabaseDirectory) -> Bool { directories.contains(where: directory.isSame) }
+
+    /// Whether a container belongs to a task of its slot.
+    func isOfSlot(_ container: ContainerRecord) -> Bool {
+        container.name.hasPrefix(bytes: slot + ".") && container.serviceName == service
+    }
+
     /// Takes over what an earlier run of the same database knows.
     mutating func follow(_ earlier: DatabaseRun) {
         let known = left + earlier.left + earlier.directories

@@ -25,7 +25,7 @@ package struct VolumeOverview {
 
     package func summary(of record: ClusterVolume) -> VolumeSummary {
         var summary = VolumeSummary(record, status: status(of: record), users: users(of: record))
-        summary.warning = snapshot.bindingAdvice(for: record)
+        summary.warning = snapshot.bindingAdvice(for: record) ?? warningOfLeftWrites(in: record)
         if record.volume.setAside == .diverged {
             summary.warning =
                 "the volume \(summary.name) on \(summary.node) was replaced by a copy, and may have writes that the copy lacked. "
@@ -38,6 +38,14 @@ package struct VolumeOverview {
             summary.warning = summary.warning ?? warning(about: copies, of: record)
         }
         return summary
+    }
+
+    /// Nil while a service mounts the volume, as after a rollback that has failed.
+    private func warningOfLeftWrites(in record: ClusterVolume) -> String? {
+        guard let left = record.leftWrites, record.state == .present, record.isReleased != true,
+            snapshot.services(mounting: left.source).allSatisfy(\.spec.isStopped)
+        else { return nil }
+        return left.warning
     }
 
     /// The volumes of which only standby copies are left.
@@ -145,12 +153,23 @@ package struct VolumeOverview {
         }
         let slots = record.slots.isEmpty ? [record.volume.owner].compactMap(\.self) : record.slots
         let users = slots.map { slot in
-            if snapshot.service(usingSlot: slot) == nil { return "\(slot) (removed)" }
+            guard let service = snapshot.service(usingSlot: slot) else { return "\(slot) (removed)" }
+            if hasLeft(record, slot: slot, of: service) { return "\(slot) (previous)" }
             let isHere =
                 record.slots.contains(slot) || tasks.contains { $0.desiredState <= .running && $0.slotName == slot }
             return isHere ? slot : "\(slot) (moved)"
         }
         return users + Set(global.map(\.serviceName)).sorted() + (record.volume.containers ?? [])
+    }
+
+    /// Whether a slot is bound to a named volume or a directory only because it has mounted that earlier.
+    private func hasLeft(_ record: ClusterVolume, slot: String, of service: Service) -> Bool {
+        guard record.volume.owner == nil, record.volume.mounting == nil,
+            record.isSuperseded || record.uses?.contains(where: { $0.slot == slot }) != true,
+            snapshot.services(mounting: record.volume.name).allSatisfy({ $0.id != service.id })
+        else { return false }
+        let task = service.example(slot: slot.split(byte: ".").last.flatMap { Int($0) })
+        return SlotVolumes(task, ServiceGroups(snapshot), snapshot)?.bound.contains(record) == false
     }
 
     private func status(of record: ClusterVolume) -> String {

@@ -94,7 +94,9 @@ package struct DataChange {
             $0.state == .present && $0.isReleased != true && $0.id != record.id
         }
         nextExists = !existing.isEmpty
-        let choice = record.replacements?.last { $0.former == use.source && $0.next == next }
+        let choice = record.replacements?.last {
+            $0.former == use.source && $0.next == next && ($0.usedAt == nil || !task.keepsDatabase(at: use.target))
+        }
         self.choice = choice
         isShared =
             record.uses?.contains { $0.serviceID != use.serviceID } == true
@@ -171,7 +173,7 @@ extension ClusterVolume {
 
 extension ClusterTask {
     /// Whether a database other than a cache keeps its files in a mount at this path.
-    func keepsDatabase(at target: String) -> Bool {
+    package func keepsDatabase(at target: String) -> Bool {
         let container = spec.containerSpec
         let program = ServiceProgram(
             image: container?.image ?? "", words: (container?.command ?? []) + (container?.args ?? []),
@@ -194,7 +196,8 @@ extension ClusterTask {
         }
     }
 
-    /// The mounts with which its slot has last run. Outside of stacks, those of a removed service with the same name do not count.
+    /// The mounts with which its slot has last run. Those of a removed service with the same name count only in a stack, and only if its
+    /// database has not gone on elsewhere.
     package func formerUses(in snapshot: Snapshot) -> [(record: ClusterVolume, use: ClusterVolume.Use)] {
         snapshot.volumes(boundTo: slotName).flatMap { record -> [(record: ClusterVolume, use: ClusterVolume.Use)] in
             // A node of an earlier version has not said whether its folder is data.
@@ -203,7 +206,9 @@ extension ClusterTask {
                 volumeLimit?.team.mayMount(record.volume) ?? true
             else { return [] }
             return (record.uses ?? []).filter {
-                $0.slot == slotName && ($0.serviceID == serviceID || labels?[StackLabel.name] != nil)
+                $0.slot == slotName
+                    && ($0.serviceID == serviceID
+                        || labels?[StackLabel.name] != nil && !(record.isSuperseded && keepsDatabase(at: $0.target)))
             }.map { (record, $0) }
         }
     }
@@ -242,8 +247,12 @@ extension OperationRules {
             let isReverse = { [record] (choice: VolumeReplacement) in
                 choice.former == record.path(named: next) && named.contains { $0.0.path(named: choice.next) == $0.1 }
             }
-            guard record.replacements?.contains(where: isReverse) == true else { continue }
+            let isDecided = [[former, next], [next, former]].contains([
+                record.leftWrites?.previous, record.leftWrites?.source,
+            ])
+            guard isDecided || record.replacements?.contains(where: isReverse) == true else { continue }
             try view.check(.write, record)
+            if isDecided { record.leftWrites = nil }
             record.replacements?.removeAll(where: isReverse)
             records = records.filter { $0.id != record.id } + [record]
         }

@@ -25,7 +25,7 @@ package enum DatabaseSuccession {
             : snapshot.volumes(boundTo: task.slotName) + snapshot.volumes(ownedBy: task.slotName)
         guard isDatabase || isGuarded || !records.isEmpty else { return }
         let choices = records.filter { $0.nodeID == nodeID && task.volumeLimit?.team.mayMount($0.volume) ?? true }
-            .flatMap { $0.replacements ?? [] }
+            .flatMap { $0.replacements ?? [] }.filter { $0.usedAt == nil }
         let renamed = isDatabase ? RenamedDatabase(for: task, of: service, snapshot) : nil
         task.changeData { data in
             data.renamedData = renamed?.record.nodeID == nodeID ? renamed?.use : nil
@@ -33,6 +33,27 @@ package enum DatabaseSuccession {
             data.guardsFirstStart = isGuarded ? true : nil
             data.acceptsAnyData = isRollingBackByRule(service, snapshot) ? true : nil
             data.stackServices = isDatabase ? stackServices(of: service, snapshot) : nil
+        }
+    }
+
+    /// Marks the choices that have brought a running database of a stack to its places, and drops those that had led away from them.
+    static func noteChoices(usedBy task: ClusterTask, on node: Node, _ draft: inout Draft) {
+        guard task.data?.stackServices != nil else { return }
+        let sources = task.dataMounts(nodeID: node.id, node.description).filter { $0.mount.readOnly != true }.map(
+            \.source)
+        let names = sources + [task.slotName] + task.anonymousVolumes(in: draft.snapshot).map(\.volume.shortName)
+        for var record in draft.snapshot.volumes(onNode: node.id) where record.replacements != nil {
+            record.replacements = record.replacements?.compactMap { given -> VolumeReplacement? in
+                if sources.contains(given.former) {
+                    return given.usedAt ?? task.createdAt < task.createdAt ? nil : given
+                }
+                var choice = given
+                if names.contains(given.next), task.data?.choices?.contains(given) == true {
+                    choice.usedAt = task.createdAt
+                }
+                return choice
+            }
+            draft.put(volume: record)
         }
     }
 

@@ -26,7 +26,10 @@ struct RenamedDatabase {
         guard !bound.contains(where: { $0.state == .requested }), DatabaseSuccession.isDatabase(service.spec) else {
             return nil
         }
-        let used = bound.filter { $0.uses?.contains { $0.slot == slot } == true }
+        let mounted = task.localVolumeNames(nodeID: "", nil)
+        let used = bound.filter {
+            $0.uses?.contains { $0.slot == slot } == true && (!$0.isSuperseded || mounted.contains($0.volume.name))
+        }
         let program = ServiceProgram(service.spec)
         let mounts = (task.spec.containerSpec?.mounts ?? []).filter { program.keepsDatabase(at: $0.target) }
         let targets = mounts.map(\.target)
@@ -87,12 +90,16 @@ struct RenamedDatabase {
         self.next = next
     }
 
-    /// Whether this data has replaced a volume of the slot, which has neither run nor been restored since.
+    /// Whether this data has replaced a volume of the slot, which has not run since. A restore of that volume alone counts as
+    /// a run, until the successor runs again.
     private func hasSucceeded(_ older: ClusterVolume, of task: ClusterTask, named names: [String], _ snapshot: Snapshot)
         -> Bool
     {
+        let restored = older.lastRestore?.replacedAt ?? .zero
+        let successor = snapshot.get(Service.self, use.serviceID)?.example(slot: task.slot)
         guard older.createdAt < record.createdAt,
-            (older.lastRestore?.replacedAt ?? .zero) < record.createdAt,
+            restored <= record.lastRestore?.replacedAt ?? record.createdAt
+                || successor?.hasRun(since: restored, on: record.nodeID, snapshot) == true,
             !task.hasRun(since: record.createdAt, on: older.nodeID, snapshot)
         else { return false }
         // The choice to go back removes the one that was made for the rename.

@@ -43,6 +43,7 @@ package enum VolumeBinder {
                 if task.status.state == .running { noteUses(of: task, on: node, &draft) }
             }
             if task.slot == nil, task.status.state == .running { noteUses(ofGlobal: task, on: node, &draft) }
+            if task.status.state == .running { DatabaseSuccession.noteChoices(usedBy: task, on: node, &draft) }
             mark(task, on: node, &draft)
         }
         if isBoundByAnonymous, !tasks.isEmpty { unbindFormerSlots(of: service, &draft) }
@@ -113,6 +114,13 @@ package enum VolumeBinder {
                 !mounts.contains(where: { $0.target == target && $0.source?.isEmpty == false })
             {
                 own.append(ClusterVolume.Use(of: record.volume.name, at: target, by: task))
+            }
+            if own.isEmpty, task.data?.acceptsAnyData == true,
+                draft.snapshot.get(Service.self, task.serviceID)?.updateStatus?.isAutomaticRollback == true,
+                let left = record.uses?.first(where: { $0.slot == task.slotName && task.keepsDatabase(at: $0.target) }),
+                let previous = places.first(where: { $0.mount.target == left.target && $0.source != left.source })
+            {
+                record.leftWrites = .init(in: left.source, returningTo: previous.source)
             }
             let others = (record.uses ?? []).filter { $0.slot != task.slotName && record.slots.contains($0.slot) }
             let uses = (others + own).sorted { ($0.slot, $0.target) < ($1.slot, $1.target) }

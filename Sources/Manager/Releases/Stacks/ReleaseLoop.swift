@@ -172,7 +172,10 @@ struct ReleaseLoop: Sendable {
         let spared = planned.map { snapshot.servicesInFirstStart(despite: $0.spec) } ?? []
         outcome?.spared = spared
         release.successor = planned == nil ? nil : release.number + 1
-        try transaction.end(release, as: .failed, failure: wording.text(of: failures, rollback: outcome))
+        let left =
+            try spec.map { try transaction.noteLeftWrites(of: $0, rollback: planned?.spec, spared: spared) } ?? []
+        let failure = ([wording.text(of: failures, rollback: outcome)] + left).joined(separator: "\n")
+        try transaction.end(release, as: .failed, failure: failure)
         guard var rollback = planned else { return }
         rollback.spec.spared += spared
         // The end of the release may have closed routes since the rollback was planned.

@@ -55,7 +55,7 @@ struct ReleaseWriter: Sendable {
             if origin == nil { try continueBasis(in: &spec) } else { try await checkImages(ofRollback: spec) }
             try checkBasis(of: spec, isRollback: origin != nil, in: api.snapshot)
         }
-        let check = try await check(spec)
+        let check = try await check(spec, returnsData: planData != nil)
         let changes = check.changes
         spec.changed = changes.services.map(\.service.name)
         if restores, spec.keepsChanges == true, let basis = try api.snapshot.basis(of: stack) {
@@ -102,8 +102,10 @@ struct ReleaseWriter: Sendable {
     }
 
     /// Has the changes of a release tried on a copy of the state.
-    func check(_ spec: ReleaseSpec) async throws -> StackCheck {
-        try await Self.answering { try await StackCheck.passed(by: spec, engine) { try spec.changes(from: $0) } }
+    func check(_ spec: ReleaseSpec, returnsData: Bool = false) async throws -> StackCheck {
+        try await Self.answering {
+            try await StackCheck.passed(by: spec, engine, returnsData: returnsData) { try spec.changes(from: $0) }
+        }
     }
 
     /// Turns the errors of the code that clients share into answers of the API.

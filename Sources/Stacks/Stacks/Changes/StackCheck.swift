@@ -11,6 +11,8 @@ package struct StackCheck {
     private let release: ReleaseSpec
     private let objects: ObjectNames
     private let engine: EngineClient
+    /// Whether the release is a rollback with data.
+    private var returnsData = false
 
     /// A container label in plans only. It stands for the settings that were left out, which replace the tasks.
     private static let omissionLabel = "martlet.stack.planned"
@@ -29,15 +31,19 @@ package struct StackCheck {
     /// Reads the cluster and checks the changes of a release. A refusal does not count if another deployment has changed the stack
     /// since the reading: the check is then repeated.
     ///
-    /// - Parameter changes: works out the changes from a reading.
+    /// - Parameters:
+    ///   - returnsData: true for a rollback with data.
+    ///   - changes: works out the changes from a reading.
     /// - Throws: as `run`.
     package static func passed(
-        by release: ReleaseSpec, _ engine: EngineClient, changes: (StackState) async throws -> StackChanges
+        by release: ReleaseSpec, _ engine: EngineClient, returnsData: Bool = false,
+        changes: (StackState) async throws -> StackChanges
     ) async throws -> StackCheck {
         let name = release.stack.name
         var (state, attempt) = (try await StackState.load(engine, of: name), 1)
         while true {
-            let check = StackCheck(release, try await changes(state), from: state, engine)
+            var check = StackCheck(release, try await changes(state), from: state, engine)
+            check.returnsData = returnsData
             do {
                 try await check.run()
                 return check
@@ -53,6 +59,7 @@ package struct StackCheck {
     /// - Throws: `Failure` that names each refused object with its file and line.
     package func run() async throws {
         try checkLeftOverWriters()
+        try await checkRenamedDatabases()
         guard try await !checkTogether() else { return }
         _ = try await planOneByOne(reportsRefusals: true)
     }
@@ -60,6 +67,7 @@ package struct StackCheck {
     /// Checks the changes as `run` does, and returns their effects on tasks by the names of the services.
     package func plans() async throws -> [String: ServicePlan] {
         try checkLeftOverWriters()
+        try await checkRenamedDatabases()
         let isChecked = try await checkTogether()
         let single = try await planOneByOne(reportsRefusals: !isChecked)
         var plans = single
@@ -100,6 +108,14 @@ package struct StackCheck {
                     hint: "If the service was renamed, use --prune. Nothing was changed in the cluster.")
             }
         }
+    }
+
+    /// Passes if the caller has no permission to list volumes. The node still checks the new task.
+    private func checkRenamedDatabases() async throws {
+        let renames = removed.flatMap { old in changes.services.compactMap { DatabaseRename(of: old, by: $0) } }
+        guard !renames.isEmpty, !returnsData else { return }
+        let volumes = (try? await engine.fetch([VolumeSummary].self, ["cluster", "volumes"])) ?? []
+        if let refusal = renames.compactMap({ $0.refusal(among: volumes) }).first { throw refusal }
     }
 
     /// Plans each service after those before it, so that their reservations add up.

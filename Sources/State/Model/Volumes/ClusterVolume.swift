@@ -61,6 +61,34 @@ public struct ClusterVolume: ClusterObject {
         }
     }
 
+    /// The mount of a database that an automatic rollback has changed back, after the database had run on the new source.
+    public struct LeftWrites: Codable, Sendable, Equatable {
+        /// The source that has the writes.
+        public var source: String
+        /// The source to which the database has returned.
+        public var previous: String
+
+        public init(in source: String, returningTo previous: String) {
+            self.source = source
+            self.previous = previous
+        }
+
+        /// Names both sources, and the command for each choice.
+        public var warning: String {
+            let words = [previous, source].map { $0.contains(byte: " ") ? "\"\($0)\"" : $0 }.joined(separator: " ")
+            return
+                "an automatic rollback returns a database to its older files in \(previous). Its writes during the failed update "
+                + "are only in \(source). To continue with them, run 'clusterctl volume replace --empty \(words)' and deploy again; "
+                + "writes since the rollback then stay in \(previous). To continue without them, run "
+                + "'clusterctl volume replace --copy \(words)'"
+        }
+
+        enum CodingKeys: String, CodingKey {
+            case source = "Source"
+            case previous = "Previous"
+        }
+    }
+
     /// See `id(_:on:)`.
     public let id: String
     public var version = ObjectVersion()
@@ -87,8 +115,13 @@ public struct ClusterVolume: ClusterObject {
     public var replacements: [VolumeReplacement]?
     /// The last restore, until it is undone.
     public var lastRestore: Restore?
+    /// Set by an automatic rollback, until a user makes a choice about this volume.
+    public var leftWrites: LeftWrites?
 
     public var name: String? { nil }
+
+    /// Whether its database has gone on in another place by a user's choice, and has not come back. False for anonymous volumes.
+    public var isSuperseded: Bool { volume.owner == nil && replacements?.contains { $0.usedAt != nil } == true }
 
     public init(_ volume: NodeVolume, on node: Node, state: State, at now: Timestamp) {
         id = Self.id(volume.name, on: node.id)
@@ -120,5 +153,6 @@ public struct ClusterVolume: ClusterObject {
         case uses = "Uses"
         case replacements = "Replacements"
         case lastRestore = "LastRestore"
+        case leftWrites = "LeftWrites"
     }
 }

@@ -1,3 +1,5 @@
+public import Platform
+
 /// The managers' decisions about the data of one task. Nodes below `DispatchLevel.folders` ignore them.
 public struct TaskData: Codable, Sendable, Equatable {
     /// The command that loads a dump before the task counts as running. The leader removes it afterwards.
@@ -62,6 +64,8 @@ public struct VolumeReplacement: Codable, Sendable, Equatable {
     public var next: String
     /// Whether the task takes the files along.
     public var copies: Bool
+    /// When the task was created with which a database has begun to run on `next`. The choice then applies to no other database task.
+    public var usedAt: Timestamp?
 
     public init(of former: String, by next: String, copies: Bool) {
         self.former = former
@@ -73,5 +77,6 @@ public struct VolumeReplacement: Codable, Sendable, Equatable {
         case former = "Old"
         case next = "New"
         case copies = "Copy"
+        case usedAt = "UsedAt"
     }
 }

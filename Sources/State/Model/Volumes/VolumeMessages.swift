@@ -23,6 +23,8 @@ public struct VolumeSummary: Codable, Sendable, Equatable {
     public var usage: VolumeUsage?
     /// The places to which `volume replace --copy` takes its files, as the user has named them; nil for none.
     public var copyTargets: [String]?
+    /// The choices of `volume replace` that have yet to be used. Nil if no task keeps data here, and from a leader of an earlier version.
+    public var choices: [VolumeReplacement]?
 
     public init(_ record: ClusterVolume, status: String, users: [String]) {
         name = record.volume.name
@@ -36,6 +38,7 @@ public struct VolumeSummary: Codable, Sendable, Equatable {
         labels = record.volume.labels
         let targets = (record.replacements ?? []).filter(\.copies).map(\.next)
         copyTargets = targets.isEmpty ? nil : targets
+        choices = record.uses == nil ? nil : (record.replacements ?? []).filter { $0.usedAt == nil }
     }
 
     /// Whether a user has chosen to copy its files to an anonymous volume. Messages name that by its first 12 digits.
@@ -64,6 +67,7 @@ public struct VolumeSummary: Codable, Sendable, Equatable {
         case warning = "Warning"
         case usage = "Usage"
         case copyTargets = "CopyTargets"
+        case choices = "Choices"
     }
 }
 

@@ -201,6 +201,38 @@ struct DatabaseSuccessionTests {
         #expect(test.world.running("shop_database").map(\.nodeID) == [node])
     }
 
+    /// `shop_db` has been renamed to `shop_pg`, with a copy of its data.
+    private func worldAfterRename() throws -> FolderWorld {
+        var test = try worldWithoutDatabase()
+        try choose("shop_db", "shop_pg", &test)
+        test.world.elapsed += .seconds(60)
+        try add("shop_pg", to: &test)
+        return test
+    }
+
+    @Test func usedChoiceReachesNoLaterTask() throws {
+        var test = try worldAfterRename()
+        try test.world.remove("shop_pg")
+        try add("shop_pg", to: &test)
+        #expect(try #require(test.world.running("shop_pg").first).data?.choices == nil)
+    }
+
+    @Test func databaseThatGetsItsFirstNameBackIsComparedWithItsCurrentData() throws {
+        var test = try worldAfterRename()
+        try test.world.remove("shop_pg")
+        try test.world.add("again", labels: [StackLabel.name: "shop"]) {
+            $0.name = "shop_db"
+            $0.taskTemplate.containerSpec = ContainerSpec(image: "postgres:17")
+            $0.taskTemplate.containerSpec?.mounts = FolderWorld.mounts(["third:/var/lib/postgresql/data"])
+        }
+        let service = try #require(test.world.snapshot.get(Service.self, "again"))
+        let (task, snapshot) = (service.example(slot: 1), test.world.snapshot)
+        #expect(DataChange.all(of: task, snapshot).isEmpty)
+        #expect(RenamedDatabase(for: task, of: service, snapshot)?.use.source == "shop_pg")
+        let stale = try #require(snapshot.volume("shop_db", on: "node2"))
+        #expect(VolumeOverview(snapshot, nil, at: test.world.now).summary(of: stale).users == ["shop_db.1 (previous)"])
+    }
+
     @Test func databaseOfAnotherStackIsNoPredecessor() throws {
         var test = try FolderWorld()
         for name in ["db", "database"] { try add(name, to: &test) }

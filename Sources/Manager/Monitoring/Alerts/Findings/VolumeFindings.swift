@@ -6,11 +6,11 @@ import Store
 
 /// Finds volumes that need a person. The texts are those of the lists of volumes.
 enum VolumeFindings {
-    /// Volumes that were replaced by a copy, are on an unexpected node, or are spread over nodes. Depends on the replicated state alone.
+    /// Volumes that were replaced by a copy or left by a rollback, are on an unexpected node, or are spread over nodes. Depends on the replicated state alone.
     static func stored(in snapshot: Snapshot, at now: Timestamp) -> [Finding] {
         let overview = VolumeOverview(snapshot, nil, at: now)
         let doubtful = snapshot.all(ClusterVolume.self) {
-            $0.volume.setAside == .diverged || snapshot.bindingAdvice(for: $0) != nil
+            $0.volume.setAside == .diverged || $0.leftWrites != nil || snapshot.bindingAdvice(for: $0) != nil
         }
         return doubtful.compactMap { finding(overview.summary(of: $0)) } + spread(in: snapshot)
     }

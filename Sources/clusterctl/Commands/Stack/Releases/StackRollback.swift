@@ -60,7 +60,9 @@ enum StackRollback: Command {
             release = try await session.engine.fetch(ReleaseSpec.self, path, query: query)
             remarks = notes(on: release)
         }
-        let check = try await StackCheck.passed(by: release, session.engine) { try release.changes(from: $0) }
+        let check = try await StackCheck.passed(by: release, session.engine, returnsData: arguments.flag("with-data")) {
+            try release.changes(from: $0)
+        }
         session.console.warn(of: check.changes.warnings + release.keptProtections)
         let hazards = await session.engine.hazards(
             of: release, over: check.state.services(of: stack), returnsData: arguments.flag("with-data"))
