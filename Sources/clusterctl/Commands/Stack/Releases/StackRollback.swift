@@ -59,7 +59,9 @@ enum StackRollback: Command {
         } else {
             release = try await session.engine.fetch(ReleaseSpec.self, path, query: query)
         }
-        let check = try await StackCheck.passed(by: release, session.engine) { try release.changes(from: $0) }
+        let check = try await StackCheck.passed(by: release, session.engine, returnsData: arguments.flag("with-data")) {
+            try release.changes(from: $0)
+        }
         let present = check.state.services(of: stack)
         if !arguments.flag("with-data") { remarks = notes(on: release, over: present.map(\.spec)) }
         session.console.warn(of: check.changes.warnings + release.keptProtections)
