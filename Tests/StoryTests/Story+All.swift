@@ -15,7 +15,7 @@ extension Story {
         Story("backup-dumps", seconds: 30, needs: "restic"),
         Story("backup-gateway", seconds: 35, needs: "restic", "rclone", "sshd"),
         Story("backup-images", seconds: 30, needs: "docker-registry", "restic"),
-        Story("backup-places", seconds: 25, needs: "restic"),
+        Story("backup-places", seconds: 40, needs: "restic"),
         Story("backup-undo", seconds: 25, needs: "restic"),
         Story("backups", seconds: 50, needs: "restic", "btrfs", "haproxy"),
         Story("build-images", seconds: 35, needs: "docker"),

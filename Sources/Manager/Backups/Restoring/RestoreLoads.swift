@@ -33,8 +33,14 @@ package struct RestoreLoads {
         // A volume under a new name starts no service.
         if request.name == nil {
             let backups = Set(restored.map(\.backupID)).sorted().compactMap { snapshot.get(ClusterBackup.self, $0) }
-            let rows = restored + backups.flatMap(\.volumeBackups).compactMap { snapshot.get(VolumeBackup.self, $0) }
-            let current = followsRenames ? rows.map { $0.followingRenames(in: snapshot) } : rows
+            let isOwn = { (row: VolumeBackup) in restored.contains { $0.backupID == row.backupID } }
+            let filled = Set(operations.flatMap(\.backupRows).map(\.key))
+            // The rows from before a rename must not stand for the places that newer ones fill.
+            let others = backups.flatMap(\.volumeBackups).compactMap { snapshot.get(VolumeBackup.self, $0) }.filter {
+                isOwn($0) && $0.wasMounted || !filled.contains($0.volume.name)
+            }
+            let rows = restored + others
+            let current = rows.map { followsRenames && isOwn($0) ? $0.followingRenames(in: snapshot) : $0 }
             databases = DatabaseRestore.all(in: current, BackupSelection(snapshot))
             let renamed = rows.flatMap { $0.successors(in: snapshot) }.map(\.previous)
             databases += (former.map { DatabaseRestore.all(in: rows, BackupSelection($0)) } ?? []).filter {

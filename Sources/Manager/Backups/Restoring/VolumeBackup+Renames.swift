@@ -67,8 +67,10 @@ extension VolumeBackup {
             + snapshot.volumes(ownedBy: task.slotName).compactMap(\.volume.target)
         let paths = previous.paths.filter(written.contains)
         guard !paths.isEmpty else { return [] }
-        let others = snapshot.get(ClusterBackup.self, backupID)?.volumeBackups ?? []
-        let saved = ([self] + others.compactMap { snapshot.get(VolumeBackup.self, $0) }).flatMap { row in
+        let listed = snapshot.get(ClusterBackup.self, backupID)?.volumeBackups ?? []
+        // After a rename and back, the service is in a row that this backup only lists from an earlier one.
+        let others = listed.compactMap { snapshot.get(VolumeBackup.self, $0) }.filter { $0.backupID == backupID }
+        let saved = ([self] + others).flatMap { row in
             (row.uses ?? []).filter { $0.service == name }.flatMap { $0.paths + [row.volume.target].compactMap(\.self) }
         }
         return paths.filter { !saved.contains($0) }

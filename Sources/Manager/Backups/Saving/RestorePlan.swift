@@ -8,6 +8,29 @@ import Store
 package struct RestorePlan {
     private static let warningLimit = 20
 
+    /// What the restore of a stack or a service does with the rows of one backup.
+    private struct Placing {
+        let saved: [VolumeBackup]
+        /// With the names and nodes of the places that they fill.
+        let restored: [VolumeBackup]
+        let abandoned: [VolumeBackup]
+
+        init(_ saved: [VolumeBackup], of backup: ClusterBackup, _ targets: RestoreTargets, _ services: MountingServices)
+        {
+            let placed = targets.rows(for: saved)
+            let left = AbandonedVolumes(backup: backup, rows: saved, services: services)
+            let abandoned = placed.filter { saved.contains($0) && targets.view.shows($0) && left.contains($0) }
+            self.saved = saved
+            self.abandoned = abandoned
+            restored = placed.filter { !abandoned.contains($0) }
+        }
+
+        /// A previous place needs no data of its own once its backup goes to the current one.
+        var covering: [VolumeBackup] { saved + restored }
+
+        func isRestored(_ row: VolumeBackup) -> Bool { restored.contains { $0.id == row.id } }
+    }
+
     package private(set) var operations: [VolumeOperation] = []
     private let backupID: String
     private var warnings: [String] = []
@@ -66,10 +89,9 @@ package struct RestorePlan {
                 .notFound,
                 (chosen.map { "the backup \($0.id) has no data" } ?? "there is no backup") + " of \(title.prefix(300))")
         }
-        // A previous place needs no data of its own once its backup goes to the current one.
-        let covering = { (backup: ClusterBackup) in rows(backup) + targets.rows(for: rows(backup)) }
+        let placing = { (backup: ClusterBackup) in Placing(rows(backup), of: backup, targets, selection.services) }
         let needed = places.filter { !selection.excludes($0) && $0.volume.mounting == nil }
-        guard let backup = chosen ?? candidates.last(where: { Self.hasAll(of: needed, in: scope, $0, covering($0)) })
+        guard let backup = chosen ?? candidates.last(where: { Self.hasAll(of: needed, in: scope, $0, placing($0)) })
         else {
             throw Refusal(
                 .invalid,
@@ -78,7 +100,8 @@ package struct RestorePlan {
         }
         backupID = backup.id
         if backup.id != newest.id { warnings.append("the newer backup \(newest.id) lacks some data of \(title)") }
-        let restored = targets.rows(for: rows(backup))
+        let placed = placing(backup)
+        let restored = placed.restored
         // The backup of another stack's data is no reason to leave this one's own data as it is.
         let shared = places.filter { view.shows($0) && snapshot.isUp($0.nodeID) }.compactMap { record in
             rules.sharing(of: record).map { (record: record, reason: $0) }
@@ -87,11 +110,15 @@ package struct RestorePlan {
         try add(own.isEmpty ? restored : own, request, rules)
         try addSubpaths(targets)
         warnings += shared.map { "\($0.reason), so it is not restored" }
-        warnings += rows(backup).flatMap { targets.warnings(for: $0, among: restored) }
+        warnings += placed.saved.filter { placed.isRestored($0) || $0.backupID == backup.id }.flatMap {
+            targets.warnings(for: $0, among: restored)
+        }
+        warnings += placed.abandoned.map {
+            "\($0.displayName) is not restored, because \(title.prefix(300)) no longer used it when the backup was made"
+        }
         warnOfNewPlaces(in: snapshot)
         warnOfEarlierBackups(in: snapshot)
-        let saved = covering(backup)
-        kept = places.filter { record in view.shows(record) && !saved.contains { $0.isOf(record) } }
+        kept = places.filter { record in view.shows(record) && !placed.covering.contains { $0.isOf(record) } }
     }
 
     /// Restores these volumes of one backup.
@@ -119,12 +146,13 @@ package struct RestorePlan {
     /// A backup of the cluster or of the scope's stack lacks only what it has failed to save. Other places are newer than it, or the
     /// stack only reads them.
     private static func hasAll(
-        of places: [ClusterVolume], in scope: BackupScope, _ backup: ClusterBackup, _ rows: [VolumeBackup]
+        of places: [ClusterVolume], in scope: BackupScope, _ backup: ClusterBackup, _ placing: Placing
     ) -> Bool {
+        let rows = placing.covering
         let lacking = places.filter { record in !rows.contains { $0.isOf(record) } }
-        let failedNames = backup.failures.flatMap(\.volumeIDs).map { String($0.cut(byte: "/").after ?? "") }
-        let earlier = rows.filter { $0.backupID != backup.id }
-        let hasFailed = (lacking.map(\.volume.name) + earlier.map(\.volume.name)).contains(where: failedNames.contains)
+        let earlier = rows.filter { $0.backupID != backup.id && placing.isRestored($0) }
+        let hasFailed = (lacking.map(\.volume.name) + earlier.map(\.volume.name)).contains(
+            where: backup.hasFailed(toSave:))
         let stacks =
             scope.stack.map { [$0] }
             ?? rows.flatMap { $0.uses ?? [] }.filter { $0.service.lowercased() == scope.service?.lowercased() }

@@ -22,7 +22,7 @@ struct RestoreTargets {
         return (isInUse || others.isEmpty ? [row] : []) + others.map { Self.copy(of: row, for: $0) }
     }
 
-    /// The rows of one backup for their current places. A place that was not in use at that time gives way to the one that was.
+    /// The rows of one backup for their current places. Of several for one place, the newest one that was in use is taken.
     ///
     /// An operation fills a volume from one row. So a row stays in its own place if it would fill only a part of a volume that another
     /// row is for.
@@ -38,8 +38,13 @@ struct RestoreTargets {
             }
             return (free.isEmpty ? [own] : free).map { ($0, $0.volume.name != own.volume.name) }
         }
-        let moved = placed.filter(\.isMoved).map(\.row)
-        return placed.filter { row, isMoved in isMoved || !moved.contains { isSame($0, row) } }.map(\.row)
+        // A backup also lists the last data of the volumes that it has not saved, such as those from before a rename.
+        let rank = { (row: VolumeBackup, isMoved: Bool) -> (Int, Timestamp, Int) in
+            (isMoved || row.wasMounted ? 1 : 0, row.createdAt, isMoved ? 1 : 0)
+        }
+        return placed.filter { row, isMoved in
+            !placed.contains { isSame($0.row, row) && rank($0.row, $0.isMoved) > rank(row, isMoved) }
+        }.map(\.row)
     }
 
     /// The backups of the volume with this name. If it has none, those of the volumes that it has replaced.
@@ -207,6 +212,9 @@ struct RestoreTargets {
                 let changes = DataChange.all(of: view.snapshot.firstTask(of: service), view.snapshot)
                 guard !changes.contains(where: { $0.outcome == .copy && names.contains($0.use.source) }) else {
                     return nil
+                }
+                guard source != row.volume.name else {
+                    return "\(use.service) mounts \(source), which gets the backup of another volume instead of its own"
                 }
                 let remedy =
                     reachable == [source]

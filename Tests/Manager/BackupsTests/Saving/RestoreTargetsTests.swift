@@ -95,11 +95,79 @@ import Testing
         #expect(summaries.map(\.volumes) == [["new"]] && summaries.last?.warnings == nil)
     }
 
-    @Test func backupThatHasBothVolumesRestoresEachInItsOwnPlace() async throws {
+    /// Replaces a service of the stack by another one, after `volume replace --copy`.
+    private func rename(_ service: (String, String), _ volume: (String, String), in cluster: inout BackedUpCluster)
+        throws
+    {
+        let records = try rules(cluster).records(noting: .init(of: volume.0, by: volume.1, copies: true))
+        try cluster.world.commit { for record in records { try $0.put(record) } }
+        try cluster.world.remove(service.0)
+        cluster.world.elapsed += .seconds(60)
+        try cluster.world.deploy(
+            service.1, volumes: [volume.1], labels: [StackLabel.name: "shop"], on: "node.hostname==node1")
+    }
+
+    /// `PLACE < SAVED VOLUME of NUMBER OF THE BACKUP` for each place that a restore fills.
+    private func sources(_ scope: BackupScope, from number: Int? = nil, _ cluster: BackedUpCluster) throws -> [String] {
+        let snapshot = cluster.world.snapshot
+        let plan = try RestorePlan(
+            scope, from: number.map { snapshot.backups[$0 - 1] }, OperationRequest(), rules(cluster))
+        return try plan.operations.flatMap(\.backupRows).map { name, id in
+            let row = try #require(snapshot.get(VolumeBackup.self, id))
+            let index = try #require(snapshot.backups.firstIndex { $0.id == row.backupID })
+            return "\(name) < \(row.volume.name) of \(index + 1)"
+        }
+    }
+
+    @Test(arguments: ["shop", nil] as [String?])
+    func backupAfterARenameRestoresOnlyTheCurrentVolume(stack: String?) async throws {
+        var cluster = try await renamed(copies: true)
+        try await cluster.run(stack: stack)
+        for row in cluster.world.snapshot.all(VolumeBackup.self) {
+            try cluster.world.change(VolumeBackup.self, row.id) { $0.volume.labels = [StackLabel.name: "shop"] }
+        }
+        for scope in [shop, BackupScope(service: "shop_sql")] {
+            #expect(try sources(scope, cluster) == ["new < new of 2"])
+            #expect(try sources(scope, from: 2, cluster) == ["new < new of 2"])
+            #expect(try sources(scope, from: 1, cluster) == ["new < old of 1"])
+        }
+        let skipped = "old is not restored, because the stack shop no longer used it when the backup was made"
+        let warnings = { (cluster: BackedUpCluster) throws -> [String]? in
+            summaries(try RestorePlan(shop, from: nil, OperationRequest(), rules(cluster)), cluster).last?.warnings
+        }
+        #expect(try warnings(cluster) == (stack == nil ? [skipped] : nil))
+
+        try cluster.world.remove("shop_sql")
+        #expect(try sources(shop, cluster) == ["new < new of 2"])
+        #expect(try warnings(cluster) == [skipped])
+    }
+
+    @Test func removedVolumeFromBeforeARenameIsNotCreatedAgain() async throws {
+        var cluster = try await renamed(copies: true)
+        try await cluster.run(stack: "shop")
+        try cluster.world.commit { $0.delete(ClusterVolume.self, ClusterVolume.id("old", on: "node1")) }
+        #expect(try sources(shop, cluster) == ["new < new of 2"])
+    }
+
+    @Test(arguments: [("shop_pg", "third"), ("shop_db", "old")], ["shop", nil] as [String?])
+    func eachBackupKeepsItsDataThroughASecondRename(to next: (String, String), stack: String?) async throws {
+        let (service, volume) = next
+        var cluster = try await renamed(copies: true)
+        try await cluster.run(stack: stack)
+        try rename(("shop_sql", service), ("new", volume), in: &cluster)
+        #expect(try sources(shop, cluster) == ["\(volume) < new of 2"])
+        try await cluster.run(stack: stack)
+        #expect(try sources(shop, cluster) == ["\(volume) < \(volume) of 3"])
+        #expect(try sources(shop, from: 2, cluster) == ["\(volume) < new of 2"])
+        #expect(try sources(shop, from: 1, cluster) == ["\(volume) < old of 1"])
+    }
+
+    @Test func backupThatHasBothVolumesRestoresOnlyTheOneInUse() async throws {
         var cluster = try await cluster(now: FolderWorld.mounts(["new:/v0"]))
         try await cluster.run()
         let summaries = summaries(try RestorePlan(shop, from: nil, OperationRequest(), rules(cluster)), cluster)
-        #expect(summaries.map(\.volumes) == [["new", "old"]] && summaries.last?.warnings == nil)
+        #expect(summaries.map(\.volumes) == [["new"]])
+        #expect(summaries.last?.warnings?.map { $0.hasPrefix("old is not restored") } == [true])
     }
 
     @Test func backupOfASharedVolumeFollowsEachServiceToItsNode() async throws {
