@@ -29,9 +29,13 @@ struct StackRestoreRoutes {
         let write = RouteRights.write(.service, .byLabels, reach: .possible)
         leader.post("/cluster/stacks/{name}/restore/plan", write.unaudited) { api, request in
             let routes = try await Self(ReleaseWriter(api, request))
-            let changes = try await routes.writer.check(try routes.release()).changes
+            let spec = try routes.release()
+            let changes = try await routes.writer.check(spec).changes
             var plan = StackRestore(backupID: routes.backup.id, services: changes.services.map(\.service.name))
             plan.failedRelease = routes.saved.releases(of: routes.stack).unfinished.first?.number
+            let saved = routes.saved.services(of: routes.stack).filter { !$0.spec.isOneTimeCommand }.compactMap(\.name)
+            let omitted = Set(saved).subtracting(spec.stack.services.map(\.name))
+            plan.omitted = omitted.isEmpty ? nil : omitted.sorted()
             return try .json(plan)
         }
         leader.post("/cluster/stacks/{name}/restore", write) { try await Self(ReleaseWriter($0, $1)).restore() }

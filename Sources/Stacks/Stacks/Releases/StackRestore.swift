@@ -5,6 +5,8 @@ package struct StackRestore: Codable, Sendable {
     package var services: [String]
     /// The release that had left the stack half deployed when it was saved; nil if it was not.
     package var failedRelease: Int?
+    /// The services that it had then, and that do not come back; nil for none.
+    package var omitted: [String]?
 
     package init(backupID: String, services: [String]) {
         self.backupID = backupID
@@ -15,5 +17,6 @@ package struct StackRestore: Codable, Sendable {
         case backupID = "BackupID"
         case services = "Services"
         case failedRelease = "FailedRelease"
+        case omitted = "Omitted"
     }
 }

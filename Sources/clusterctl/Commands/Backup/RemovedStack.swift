@@ -33,6 +33,10 @@ struct RemovedStack {
                 "\(name) was half deployed by release \(number) when it was saved. Each service comes back as it ran"
             ])
         }
+        session.console.warn(
+            of: (plan.omitted ?? []).map {
+                "\($0) does not come back, because no release with it had succeeded. Deploy the files again to create it"
+            })
         session.console.line(
             Terminal.harmless(
                 "bring back the stack \(name) with \(plan.services.joined(separator: ", ")) and its variables, from the backup \(plan.backupID)"

@@ -15,12 +15,19 @@ enum OperationWait {
     static func run(_ begun: [OperationSummary], in session: Session) async throws {
         let progress = session.console.progress()
         var (open, failures, ends) = (begun, [String](), [String: ContinuousClock.Instant]())
+        var restored: [String] = []
         while !open.isEmpty {
             try await Task.sleep(for: interval)
             let all: [OperationSummary]
             do { all = try await list(in: session) } catch let error as EngineError where error.isTransient {
                 progress?.show(["no manager responds. The nodes go on"])
                 continue
+            } catch {
+                progress?.clear()
+                session.console.warn(of: [
+                    "this command cannot follow the operation any more, but the nodes go on with it"
+                ])
+                throw error
             }
             open = open.compactMap { first in
                 guard var operation = all.first(where: { $0.id == first.id }) else { return nil }
@@ -35,6 +42,7 @@ enum OperationWait {
                 progress?.clear()
                 if operation.phase == .done {
                     session.console.line(operation.outcome)
+                    if operation.kind == "recovery" { restored += operation.volumes }
                 } else {
                     failures.append(operation.outcome)
                 }
@@ -43,7 +51,11 @@ enum OperationWait {
             progress?.show(open.map(\.progress))
         }
         progress?.clear()
-        guard failures.isEmpty else { throw Failure(failures.joined(separator: "\n")) }
+        guard !failures.isEmpty else { return }
+        let hint =
+            "The data is now from different times: \(restored.joined(separator: ", ")) from the backup, the rest as it was. "
+            + "Repeat the command, or run 'clusterctl backup undo'."
+        throw Failure(failures.joined(separator: "\n"), hint: restored.isEmpty ? nil : hint)
     }
 
     /// Ends the operations of a kind on a volume, and returns them.
