@@ -105,7 +105,7 @@ struct DataRollbackPlan {
             let next = later.first { $0.data?.savedAt != nil }
             throw Refusal(
                 .invalid,
-                "no data was saved before release \(number). Only a deployment that changes an image saves data. "
+                "no data was saved before release \(number). Only a deployment that changes an image or runs a one-time service saves data. "
                     + (next.map {
                         "With '--to \($0.number - 1)', the data returns to the moment before release \($0.number)"
                     } ?? backupAdvice(for: target, snapshot)))

@@ -9,7 +9,8 @@ import Platform
 import Stacks
 import Store
 
-/// Saves the data of a stack before a release changes an image: snapshots, and a backup if the stack asks for one. See `BackupOrder`.
+/// Saves the data of a stack before a release changes an image or runs a one-time service: snapshots, and a backup if the stack asks
+/// for one. See `BackupOrder`.
 ///
 /// A new leader takes the snapshots again, and waits for the same backup.
 struct ReleaseSaver {

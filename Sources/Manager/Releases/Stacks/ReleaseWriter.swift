@@ -176,7 +176,7 @@ struct ReleaseWriter: Sendable {
             snapshot.backupConfiguration?.settings.isEnabled != true
         {
             warnings.append(
-                "x-martlet.save_data needs backups, which are off. Run 'clusterctl backup configure' before an image changes"
+                "x-martlet.save_data needs backups, which are off. Run 'clusterctl backup configure' before an image changes or a migration runs"
             )
         }
         if let team = snapshot.get(StackSettings.self, stack)?.owner?.team, team.labels[StackLabel.name] == nil,
@@ -197,7 +197,10 @@ struct ReleaseWriter: Sendable {
 
     /// A first release has nothing to return to, and a rollback must not wait for a backup.
     private func dataStep(of spec: ReleaseSpec, isRollback: Bool, in snapshot: Snapshot) throws -> ReleaseDataStep {
-        guard !isRollback, spec.changesImage, !snapshot.releases(of: stack).isEmpty else { return .none }
+        guard !isRollback, let previous = snapshot.releases(of: stack).last else { return .none }
+        let services = snapshot.services(of: stack)
+        let oneTime = OneTimeServices(among: services, tasks: services.flatMap { snapshot.tasks(ofService: $0.id) })
+        guard spec.changesImage || oneTime.runsAny(in: spec, after: previous) else { return .none }
         if spec.stack.savesData == true { try requireDataLevel() }
         return api.proposer.reaches(level: CommandLevel.folders) ? .save : .none
     }

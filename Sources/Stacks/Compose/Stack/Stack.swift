@@ -47,7 +47,7 @@ public struct Stack: Codable, Sendable {
     public var updatedPaths: [String] = []
     /// Whether a release that fails is rolled back as a whole.
     public var rollsBack = false
-    /// True if a release that changes an image first backs up the data that has no snapshots.
+    /// True if a release that changes an image or runs a one-time service first backs up the data that has no snapshots.
     public var savesData: Bool?
     /// `x-martlet.timeout`: the limit of each wait of a release, in nanoseconds. The release stores it.
     public var timeoutNanoseconds: Int64?

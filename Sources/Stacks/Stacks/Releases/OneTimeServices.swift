@@ -51,6 +51,19 @@ package struct OneTimeServices {
         }
     }
 
+    /// Whether a new release creates, changes or repeats a one-time service or an init service.
+    package func runsAny(in spec: ReleaseSpec, after previous: StackRelease) -> Bool {
+        let known = names(in: spec, of: previous)
+        return spec.stack.services.contains { service in
+            guard spec.changed.contains(service.name), spec.restored?.contains(service.name) != true else {
+                return false
+            }
+            // One that has never completed is known only by its restart policy.
+            return known.contains(service.name) || service.spec.group?.role == .before
+                || service.spec.isStartedByDeployment && service.spec.isNeverRestarted
+        }
+    }
+
     /// Whether the last task of a service has ended and gets no successor.
     package func hasFinished(_ service: Service) -> Bool {
         let tasks = tasks[service.id] ?? []

@@ -74,7 +74,7 @@ public struct StackRelease: ClusterObject {
     /// The release that replaced it, or that rolls it back.
     public var successor: Int?
     public var endedAt: Timestamp?
-    /// Nil unless it changes an image, and is no rollback.
+    /// Nil unless it changes an image or runs a one-time service, and is no rollback.
     public var data: ReleaseData?
     /// Nil unless it is a rollback with data.
     public var dataRollback: DataRollback?

@@ -55,6 +55,19 @@ import Testing
                 && cluster.releases.allSatisfy { [.done, .replaced].contains($0.state) }, "\(cluster.releases)")
     }
 
+    @Test(arguments: [
+        ("mode: replicated-job", true), ("restart_policy: {condition: none}", true), ("mode: replicated", false),
+    ])
+    func dataIsSavedBeforeAnotherCommandOnlyIfItRunsOnce(setting: String, saves: Bool) async throws {
+        let cluster = try await ReleaseCluster()
+        let file = { (word: String) in "services: {a: {image: 'web:1', command: [\(word)], deploy: {\(setting)}}}" }
+        try await cluster.deploy(file("first"))
+        var spec = try ReleaseCluster.spec(file("second"))
+        spec.images["shop_a"] = .init(name: "web:1", former: "web:1")
+        try await cluster.engine().call(.post, EngineClient.releases(of: "shop"), json: spec)
+        #expect(cluster.releases.map { $0.data != nil } == [false, saves])
+    }
+
     @Test func anUnchangedStackGetsNoNewRelease() async throws {
         let cluster = try await ReleaseCluster()
         try await cluster.deploy(file(1))

@@ -22,8 +22,8 @@ enum StackRollback: Command {
                 + "releases have added are removed.",
             "Routes keep their logins and other protections.",
             "One-time services such as migrations get their earlier settings, and do not run. Without --with-data, no data is restored.",
-            "--with-data stops the stack, and keeps its present data aside. A release that changes an image takes snapshots of "
-                + "volumes with the driver martlet. Other volumes and folders are saved if the files have x-martlet.save_data.",
+            "--with-data stops the stack, and keeps its present data aside. A release that changes an image or runs a one-time service "
+                + "takes snapshots of volumes with the driver martlet. Other volumes and folders are saved if the files have x-martlet.save_data.",
         ],
         examples: [
             .init("clusterctl stack rollback shop --to 3 --plan", "Show what a return to release 3 would change"),
