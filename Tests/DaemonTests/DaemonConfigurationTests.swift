@@ -89,6 +89,12 @@ import Testing
         #expect(configuration.gatewaySubnets.subnetLength == length)
     }
 
+    @Test(arguments: [([], "172.17.0.0/16"), (["--gateway-pool", "172.16.0.0/12"], "172.16.0.0/16")])
+    func onlyAnExplicitPoolUsesTheRangeThatDockerAvoids(arguments: [String], first: String) throws {
+        var pool = try DaemonConfiguration(arguments: arguments).gatewaySubnets
+        #expect(try pool.allocate().description == first)
+    }
+
     @Test(arguments: ["", "10.0.0.0", "10.0.0.1/16", "10.0.0.0/25", "0.0.0.0/0", "fd00::/8"])
     func aGatewayPoolThatIsNoneIsRefused(pool: String) {
         #expect {

@@ -69,6 +69,8 @@ public struct NodeEngine: Sendable {
     public let resolver: ResolverClient
     let networks: LocalNetworks
 
+    /// Why the host's firewalls may block the node's own networks, one sentence each.
+    package var bridgeProblems: [String] { get async { await networks.bridges.problems } }
     /// The event loop that the engine runs on.
     package var loop: EventLoop { containers.loop }
     /// The clock of the engine's event loop.

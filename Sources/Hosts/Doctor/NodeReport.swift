@@ -44,6 +44,8 @@ package struct NodeReport: Codable, Sendable, Equatable {
     package var openPorts: [OpenPort]?
     /// The IDs of the nodes that do not answer its packets on an overlay network; nil if it has sent none.
     package var silentPeers: [String]?
+    /// The IDs of the nodes that answer pings there, but no TCP packets; nil if it has sent none.
+    package var peersWithoutTCP: [String]?
     package var findings: [Finding] = []
 
     package init(name: String, version: String, system: String, ports: Ports, addresses: [Address]) {

@@ -30,6 +30,7 @@ public struct LeaderRoutes: Sendable {
         NetworkRoutes.register(in: &self)
         PolicyRoutes.register(in: &self)
         DefaultNetworkRoutes.register(in: &self)
+        AddressPoolRoutes.register(in: &self)
         ClusterRoutes.register(in: &self)
         ClientCertificateRoutes.register(in: &self)
         FileRoutes<SecretKind>.register(in: &self)

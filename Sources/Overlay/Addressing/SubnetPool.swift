@@ -7,10 +7,14 @@ public struct SubnetPool: Sendable, Equatable {
     /// Where the subnet of the network that carries published ports comes from, the first free one.
     public static let ingressDefaults: [IPv4Prefix] =
         (0...255).reversed().map { IPv4Prefix(address: IPv4Address(10, $0, 0, 0), length: 16) }
-        + (16...31).reversed().map { IPv4Prefix(address: IPv4Address(172, $0, 0, 0), length: 16) }
-    /// Where each node takes the subnet of its gateway bridge from.
-    public static let gatewayDefault = SubnetPool(
-        base: IPv4Prefix(address: IPv4Address(172, 16, 0, 0), length: 12), subnetLength: 16)
+        + (17...31).reversed().map { IPv4Prefix(address: IPv4Address(172, $0, 0, 0), length: 16) }
+    /// Where each node takes the subnet of its gateway bridge from. Docker leaves 172.16.0.0/16 alone, so offices and VPNs use it.
+    public static let gatewayDefault: SubnetPool = {
+        let first = IPv4Address(172, 16, 0, 0)
+        var pool = SubnetPool(base: IPv4Prefix(address: first, length: 12), subnetLength: 16)
+        pool.insert(IPv4Prefix(address: first, length: 16))
+        return pool
+    }()
 
     public let base: IPv4Prefix
     /// Prefix length of the subnets given out.

@@ -24,7 +24,7 @@ public actor BridgeNetworks {
     private var isRepairScheduled = false
     private var tableWatch: TableWatch?
     /// Problems of the last repair: logged once, not every time.
-    private var problems: [String] = []
+    public private(set) var problems: [String] = []
     /// Where the search for a free port begins.
     var nextPort = BridgeNetworks.clientPorts.lowerBound
 

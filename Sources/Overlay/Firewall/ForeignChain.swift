@@ -19,14 +19,31 @@ struct ForeignChain: Sendable, Equatable {
         /// Whether the rule asks for interfaces or new connections at most.
         var isGeneral: Bool
         var effect: Effect
+        var scope = Scope.all
+    }
+
+    /// The condition that a rule has on interfaces.
+    enum Scope: Sendable, Equatable {
+        case all
+        /// Packets from the interfaces whose zero-padded names start with these bytes, or from all others.
+        case input(prefix: [UInt8], isNegated: Bool)
+        /// Packets to interfaces that the rule names.
+        case output
+        /// A condition that is not evaluated here, such as a set of names.
+        case unknown
     }
 
     enum Effect: Sendable, Equatable {
-        /// The rule accepts, counts or marks: in any case, the packet is not lost.
+        /// The packet is not lost: the rule counts or marks it, for example.
         case harmless
+        case accept
+        /// The calling chain goes on.
+        case `return`
         case deny
         /// Another chain goes on.
         case lead(to: String)
+        /// Another chain goes on, and does not return to this one.
+        case goto(String)
         /// Another chain may go on, which one depends on the packet.
         case leadSomewhere
     }
@@ -53,6 +70,34 @@ struct ForeignChain: Sendable, Equatable {
         return Change(removed: ours.map { rules[$0].handle }, successor: denial.map { rules[$0].handle })
     }
 
+    /// Whether this base chain accepts a new connection from the interface, unless its port, address or output interface is singled out.
+    func accepts(from interface: String, among chains: [String: ForeignChain]) -> Bool {
+        verdict(for: [FilterExpression].interfaceName(interface), chains, depth: 0) ?? !dropsTheRest
+    }
+
+    /// Follows the rules as the kernel does. Returns true for accept, false for deny, and nil if the chain returns.
+    private func verdict(for interface: [UInt8], _ chains: [String: ForeignChain], depth: Int) -> Bool? {
+        guard depth <= Self.depthLimit else { return false }
+        for rule in rules where rule.isGeneral {
+            switch rule.scope {
+            case .all: break
+            case .input(let prefix, let isNegated): if interface.starts(with: prefix) == isNegated { continue }
+            case .output: continue
+            case .unknown: if Self.denies(rule, chains, depth: depth) { return false } else { continue }
+            }
+            switch rule.effect {
+            case .harmless: continue
+            case .accept: return true
+            case .deny, .leadSomewhere: return false
+            case .return: return nil
+            case .goto(let name): return chains[name]?.verdict(for: interface, chains, depth: depth + 1)
+            case .lead(let name):
+                if let verdict = chains[name]?.verdict(for: interface, chains, depth: depth + 1) { return verdict }
+            }
+        }
+        return nil
+    }
+
     /// Docker leaves this chain to the host's administrator: whatever it denies is denied on purpose.
     private static let administrators = "DOCKER-USER"
     /// The kernel allows 16 jumps one below the other.
@@ -61,10 +106,11 @@ struct ForeignChain: Sendable, Equatable {
     private static func denies(_ rule: Rule, _ chains: [String: ForeignChain], depth: Int) -> Bool {
         guard rule.isGeneral, depth <= depthLimit else { return false }
         switch rule.effect {
-        case .harmless: return false
+        case .harmless, .accept, .return: return false
         case .deny, .leadSomewhere: return true
-        case .lead(administrators): return false
-        case .lead(let name): return chains[name]?.rules.contains { denies($0, chains, depth: depth + 1) } ?? false
+        case .lead(administrators), .goto(administrators): return false
+        case .lead(let name), .goto(let name):
+            return chains[name]?.rules.contains { denies($0, chains, depth: depth + 1) } ?? false
         }
     }
 }

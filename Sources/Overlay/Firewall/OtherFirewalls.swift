@@ -12,9 +12,9 @@ enum OtherFirewalls {
         guard !bridges.isEmpty else { return ([], []) }
         let own = NodeNetworkConfiguration.tablePrefix
         let filter = try PacketFilter()
-        var nftables = try filter.admit(bridges.flatMap(rules), besides: own)
+        var nftables = try filter.admit(bridges.flatMap(rules), for: bridges, besides: own)
         if !ipv6.isEmpty {
-            let more = try filter.admit(ipv6.flatMap(rules), besides: own, in: .ipv6)
+            let more = try filter.admit(ipv6.flatMap(rules), for: ipv6, besides: own, in: .ipv6)
             nftables = (nftables.changed + more.changed, nftables.problems + more.problems)
         }
         let legacy = try LegacyFirewall.admit(bridges)

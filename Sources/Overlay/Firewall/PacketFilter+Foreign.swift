@@ -13,11 +13,12 @@ extension PacketFilter {
     /// Has every foreign chain let through what these rules accept.
     ///
     /// - Parameters:
+    ///   - bridges: the interfaces that the rules are about.
     ///   - own: the start of the names of our tables.
     ///   - family: of the packets. Tables for both are among those of IPv4.
     /// - Returns: the chains that had to be changed, and why others could not be.
     func admit(
-        _ rules: [FilterTable.Rule], besides own: String, in family: FilterTable.Family = .ipv4
+        _ rules: [FilterTable.Rule], for bridges: [String], besides own: String, in family: FilterTable.Family = .ipv4
     ) throws -> (changed: [String], problems: [String]) {
         let comments = Set(rules.compactMap(\.comment))
         var changed: [String] = []
@@ -35,12 +36,21 @@ extension PacketFilter {
                     changed.append("\(table.name) \(chain.name)")
                 } catch let error as OverlayError where error.errno == EPERM {
                     // Its owner alone may change it (NFT_TABLE_F_OWNER), as firewalld 2 has it.
-                    problems.append(
-                        "the firewall table \(table.name) denies forwarded packets and is locked by its program")
+                    let denied = bridges.filter { !chain.accepts(from: $0, among: chains) }
+                    if !denied.isEmpty { problems.append(Self.problem(of: table, denying: denied)) }
                 }
             }
         }
         return (changed, problems)
+    }
+
+    private static func problem(of table: ForeignTable, denying bridges: [String]) -> String {
+        let options = bridges.map { "--add-interface=\($0)" }.joined(separator: " ")
+        return "the firewall table \(table.name) is locked by its program, and denies packets from "
+            + bridges.joined(separator: ", ")
+            + (table.name == "firewalld"
+                ? ". Run 'firewall-cmd --permanent --zone=trusted \(options)' and 'firewall-cmd --reload'"
+                : ". Allow them in that program")
     }
 
     /// Takes rules with these comments out of all foreign chains again.
@@ -114,7 +124,8 @@ extension PacketFilter {
             chains[chain]?.rules.append(
                 .init(
                     handle: handle, comment: rule[NFTA_RULE_USERDATA].flatMap(Self.comment(in:)),
-                    isGeneral: meaning.deniesAtMostAnOutput ? false : meaning.isGeneral, effect: meaning.effect))
+                    isGeneral: meaning.deniesAtMostAnOutput ? false : meaning.isGeneral, effect: meaning.effect,
+                    scope: meaning.scope))
         }
         return chains
     }
@@ -131,6 +142,18 @@ private struct RuleMeaning {
     private var hasOutput = false
     /// The rule names interfaces by which a packet leaves.
     private var namesOutput = false
+    /// The previous instruction loaded the name of the interface by which the packet arrives.
+    private var hasInputName = false
+    /// How often the rule loads the input interface.
+    private var inputLoads = 0
+    /// The rule's last comparison with the name of the input interface.
+    private var inputComparison: ForeignChain.Scope?
+
+    var scope: ForeignChain.Scope {
+        if namesOutput { return .output }
+        if inputLoads == 0 { return .all }
+        return inputLoads == 1 ? inputComparison ?? .unknown : .unknown
+    }
 
     /// Whether the rule denies only packets to interfaces that it names, which are none of ours.
     var deniesAtMostAnOutput: Bool { namesOutput && effect == .deny }
@@ -139,6 +162,7 @@ private struct RuleMeaning {
     private static let generalKeys: Set<UInt32> = Set(
         [NFT_META_IIF, NFT_META_OIF, NFT_META_IIFNAME, NFT_META_OIFNAME, NFT_META_NFPROTO, NFT_META_PROTOCOL]
             .map(\.rawValue))
+    private static let inputKeys: Set<UInt32> = [NFT_META_IIF.rawValue, NFT_META_IIFNAME.rawValue]
     private static let outputKeys: Set<UInt32> = [NFT_META_OIF.rawValue, NFT_META_OIFNAME.rawValue]
     /// The connection is new (NF_CT_STATE_BIT(IP_CT_NEW)).
     private static let newConnection: UInt32 = 1 << 3
@@ -152,10 +176,15 @@ private struct RuleMeaning {
         let data = try attributes.nested(NFTA_EXPR_DATA)
         let (followsState, followsOutput) = (hasState, hasOutput)
         (hasState, hasOutput) = (false, false)
+        let followsInputName = exchange(&hasInputName, with: false)
         switch attributes.text(NFTA_EXPR_NAME) {
         case "cmp":
             let comparison: UInt32? = data?.number(NFTA_CMP_OP)
-            if followsOutput, comparison.map({ UInt32(bigEndian: $0) }) == NFT_CMP_EQ.rawValue { namesOutput = true }
+            let isEqual = comparison.map { UInt32(bigEndian: $0) } == NFT_CMP_EQ.rawValue
+            if followsOutput, isEqual { namesOutput = true }
+            if followsInputName, let name = try data?.nested(NFTA_CMP_DATA)?[NFTA_DATA_VALUE] {
+                inputComparison = .input(prefix: Array(name), isNegated: !isEqual)
+            }
         case "counter", "log", "range", "notrack", "objref", "byteorder": break
         case "bitwise":
             guard followsState else { break }
@@ -169,6 +198,8 @@ private struct RuleMeaning {
             let key: UInt32? = data?.number(NFTA_META_KEY)
             if key.map({ Self.generalKeys.contains(UInt32(bigEndian: $0)) }) != true { isGeneral = false }
             hasOutput = key.map { Self.outputKeys.contains(UInt32(bigEndian: $0)) } ?? false
+            hasInputName = key.map { UInt32(bigEndian: $0) } == NFT_META_IIFNAME.rawValue
+            if key.map({ Self.inputKeys.contains(UInt32(bigEndian: $0)) }) == true { inputLoads += 1 }
         case "lookup":
             if followsState { isGeneral = false }
             let flags: UInt32 = data?.number(NFTA_LOOKUP_FLAGS) ?? 0
@@ -191,7 +222,10 @@ private struct RuleMeaning {
         let code: Int32? = verdict.number(NFTA_VERDICT_CODE)
         switch code.map({ Int32(bigEndian: $0) }) {
         case NF_DROP: return .deny
-        case NFT_JUMP.rawValue, NFT_GOTO.rawValue: return .lead(to: verdict.text(NFTA_VERDICT_CHAIN) ?? "")
+        case NF_ACCEPT: return .accept
+        case NFT_RETURN.rawValue: return .return
+        case NFT_JUMP.rawValue: return .lead(to: verdict.text(NFTA_VERDICT_CHAIN) ?? "")
+        case NFT_GOTO.rawValue: return .goto(verdict.text(NFTA_VERDICT_CHAIN) ?? "")
         default: return .harmless
         }
     }

@@ -55,6 +55,8 @@ extension RouteSession {
                     $0.content(IFLA_VXLAN_LOCAL, parameters.local.bytes)
                     $0.value(IFLA_VXLAN_PORT, parameters.port.bigEndian)
                     $0.content(IFLA_VXLAN_PORT_RANGE, sourcePorts.flatMap { [UInt8($0 >> 8), UInt8($0 & 0xFF)] })
+                    // Some network cards corrupt the outer checksum when they compute it. RFC 7348 recommends none.
+                    $0.value(IFLA_VXLAN_UDP_CSUM, UInt8(0))
                     $0.value(IFLA_VXLAN_LEARNING, UInt8(learns ? 1 : 0))
                     $0.value(IFLA_VXLAN_PROXY, UInt8(learns ? 0 : 1))
                 }

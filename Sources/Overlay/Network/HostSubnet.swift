@@ -23,8 +23,13 @@ public struct HostSubnet: Sendable, Hashable {
     public static func all(nameServers: [IPv4Address]) throws -> [HostSubnet] {
         let route = try RouteSession()
         let names = Dictionary(try route.links().map { ($0.index, $0.name) }) { first, _ in first }
-        let routed = try route.routes(ofAllTables: true).map {
-            HostSubnet(prefix: $0.destination.network, interface: $0.link.flatMap { names[$0] } ?? "another host")
+        let routed = try route.routes(ofAllTables: true).flatMap { entry -> [HostSubnet] in
+            let interface = entry.link.flatMap { names[$0] } ?? "another host"
+            // The gateway of an `onlink` route is in none of the host's subnets.
+            let gateway = entry.gateway.map { IPv4Prefix(address: $0, length: 32) }
+            return [entry.destination.network, gateway].compactMap(\.self).map {
+                HostSubnet(prefix: $0, interface: interface)
+            }
         }
         let addresses = try route.addresses().map {
             HostSubnet(prefix: $0.prefix.network, interface: names[$0.link])

@@ -37,7 +37,7 @@ extension NodeNetwork {
 
     private func ensureGateway() throws -> Int {
         let (configuration, dataPathAddress) = (configuration, dataPathAddress)
-        let others = state?.networks.map(\.subnet) ?? []
+        let others = (state?.networks.map(\.subnet) ?? []) + peers().map { IPv4Prefix(address: $0, length: 32) }
         let (bridge, changes) = try configuration.host.run {
             try GatewayBridge.ensure(
                 configuration.gatewayBridge, pool: configuration.gatewayPool, avoiding: others,

@@ -20,14 +20,17 @@ extension NodeNetwork {
         isEncrypted ? dataPathAddress : paths.hasTunnels ? .any : underlay.source
     }
 
-    /// Sends packets through the ingress network to the routers of the other nodes, and returns the IDs of those that do not answer.
+    /// Sends pings and TCP packets through the ingress network to the routers of the other nodes.
     ///
     /// Nothing is sent where routers do not all know each other, or where a policy may keep them apart.
-    public func silentPeers() async throws -> [String] {
+    ///
+    /// - Returns: the IDs of the nodes that answer no ping, and of those that answer pings but no TCP.
+    public func testPeers() async throws -> (silent: [String], withoutTCP: [String]) {
         guard let router, let state, state.policies == nil, let peers = network(router.networkID)?.nodePeers,
             peers.count < Self.mutualPeers
-        else { return [] }
-        let silent = try await sandbox(IngressRules.sandboxID).namespace.perform {
+        else { return ([], []) }
+        let namespace = sandbox(IngressRules.sandboxID).namespace
+        let silent = try await namespace.perform {
             let socket = try EchoSocket(from: router.address.address)
             var silent = Set(peers.map(\.address))
             for round in 0..<100 where !silent.isEmpty {
@@ -37,7 +40,14 @@ extension NodeNetwork {
             }
             return silent
         }
-        return peers.filter { silent.contains($0.address) }.map(\.nodeID)
+        let reached = peers.filter { !silent.contains($0.address) }
+        let timeouts = await reached.mapSideBySide { peer in
+            try await namespace.perform { try HandshakeProbe.timesOut(at: peer.address) }
+        }
+        return (
+            peers.filter { silent.contains($0.address) }.map(\.nodeID),
+            try zip(reached, timeouts).filter { try $0.1.get() }.map(\.0.nodeID)
+        )
     }
 
     /// A node without a task on the ingress network is told of so many others.

@@ -47,6 +47,31 @@ import Testing
         #expect(change([from, Self.rule(6, .deny), to]) == .init(removed: [4, 5], successor: 6))
     }
 
+    @Test func aConnectionFromABridgeGetsTheFirstVerdictOnItsWay() {
+        func accepts(_ rules: [(ForeignChain.Scope, ForeignChain.Effect)], drops: Bool = true) -> Bool {
+            let chains = [
+                "trusted": ForeignChain(name: "trusted", rules: [Self.rule(1, .accept)]),
+                "back": ForeignChain(name: "back", rules: [Self.rule(1, .return), Self.rule(2, .deny)]),
+                "loop": ForeignChain(name: "loop", rules: [Self.rule(1, .goto("loop"))]),
+            ]
+            let own = rules.map { Rule(handle: 1, isGeneral: true, effect: $0.1, scope: $0.0) }
+            return ForeignChain(name: "forward", isBase: true, dropsTheRest: drops, rules: own).accepts(
+                from: "mgw-abc", among: chains)
+        }
+        func from(_ name: String, isNegated: Bool = false) -> ForeignChain.Scope {
+            .input(prefix: Array(name.utf8), isNegated: isNegated)
+        }
+        #expect(!accepts([]) && accepts([], drops: false))
+        #expect(accepts([(from("eth0"), .deny), (from("mgw-"), .goto("trusted")), (.all, .deny)]))
+        #expect(!accepts([(from("mgw-ab\0"), .accept)]))
+        #expect(!accepts([(from("eth0", isNegated: true), .deny), (.all, .accept)]))
+        #expect(!accepts([(.output, .accept), (.unknown, .accept)]))
+        #expect(!accepts([(.unknown, .deny), (.all, .accept)]))
+        #expect(accepts([(.all, .lead(to: "back")), (.all, .accept)]))
+        #expect(!accepts([(.all, .goto("back")), (.all, .accept)]))
+        #expect(!accepts([(.all, .goto("loop"))], drops: false))
+    }
+
     @Test func theListingOfIptablesIsRead() throws {
         let listing = """
             -P INPUT ACCEPT

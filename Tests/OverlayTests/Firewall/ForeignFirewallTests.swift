@@ -91,6 +91,45 @@ struct ForeignFirewallTests {
         }
     }
 
+    /// The rules have the shape of firewalld 2.3 with two interfaces in the zone `trusted`.
+    @Test func theZonesOfFirewalldDecideWhichBridgesAreDenied() async throws {
+        let rules = """
+            nft 'table inet firewalld {
+                chain public { oifname "eth0" ip saddr 192.0.2.1 accept; }
+                chain trusted { oifname "mgw-*" accept; }
+                chain policies {
+                    ip saddr 192.0.2.9 accept
+                    iifname "eth0" jump public; iifname "eth0" reject
+                    iifname "mgw-*" oifname "eth0" accept
+                    iifname "mgw-*" jump trusted; iifname "mgw-*" accept
+                    iifname "br-1" jump trusted; iifname "br-1" accept
+                    oifname "eth0" jump public; oifname "eth0" reject
+                    jump public; reject
+                }
+                chain forward {
+                    type filter hook forward priority filter + 10; policy accept;
+                    ct state { established, related } accept
+                    ct status dnat accept
+                    iifname "lo" accept
+                    ct state invalid drop
+                    jump policies
+                    reject
+                }
+            }'
+            """
+        try await TwoHosts.with { bed in
+            let namespace = bed.first.namespace
+            _ = try TestNetwork.output(of: ["sh", "-c", rules], in: namespace)
+            let denied = try namespace.run { () throws -> [String] in
+                let chains = try #require(try PacketFilter().foreignTables().first { $0.table.name == "firewalld" })
+                    .chains
+                let forward = try #require(chains["forward"])
+                return ["mgw-abc", "br-1", "br-12", "eth0"].filter { !forward.accepts(from: $0, among: chains) }
+            }
+            #expect(denied == ["br-12", "eth0"])
+        }
+    }
+
     @Test(arguments: [
         "nft 'table ip user { chain forward { type filter hook forward priority 0; tcp dport 80 drop; reject; }; }'",
         "iptables-legacy -w -A FORWARD -p tcp --dport 80 -j DROP; iptables-legacy -w -A FORWARD -j REJECT",

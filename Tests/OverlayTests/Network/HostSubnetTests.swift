@@ -95,6 +95,29 @@ import Testing
         await network.tearDown()
     }
 
+    @Test(.enabled(if: Probe.canCreateNetworkNamespaces && Probe.hasProgram("ip")))
+    func aNewBridgeHidesNeitherAnOnlinkGatewayNorAnotherNode() async throws {
+        let network = try TestNetwork(hosts: 1)
+        let host = network.hosts[0]
+        do {
+            _ = try TestNetwork.output(
+                of: ["ip", "route", "replace", "default", "via", "172.17.1.1", "dev", "eth0", "onlink"],
+                in: host.namespace)
+            let peer = NodePeer(
+                nodeID: "other", tunnelAddress: IPv4Address(172, 18, 0, 9), address: IPv4Address(10, 255, 1, 2))
+            let ingress = OverlayNetwork(
+                id: "ingress", name: "ingress", vni: 4096, subnet: try Self.prefix("10.255.0.0/16"),
+                gateway: IPv4Address(10, 255, 0, 1), isIngress: true, nodeAddress: IPv4Address(10, 255, 1, 1),
+                nodePeers: [peer])
+            _ = try await host.network.apply(NetworkState(revision: 1, networks: [ingress]))
+            #expect(await host.network.gateway?.address.description == "172.19.0.1/16")
+        } catch {
+            await network.tearDown()
+            throw error
+        }
+        await network.tearDown()
+    }
+
     @Test func theMachinesNeighbourLimitsAreRaisedAndNeverLowered() throws {
         let directory = "/tmp/mo-neighbours-\(Identifier.randomHex(bytes: 4))"
         try Files.createDirectories(directory)

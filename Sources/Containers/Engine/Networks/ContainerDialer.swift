@@ -2,6 +2,7 @@ import CLinux
 import DNS
 import Glibc
 import Model
+import Overlay
 import Platform
 
 /// Connections from inside a container's network namespace. They need no program of its image.
@@ -61,6 +62,7 @@ struct ContainerDialer: Sendable {
             do { addresses = try self.addresses(of: host) } catch { trial.nameError = "\(error)" }
             trial.addresses = addresses?.map(\.description)
             guard let address = addresses?.first else { return trial }
+            trial.subnet = try HostSubnet.all(nameServers: []).first { $0.prefix.contains(address) }?.prefix.description
             trial.outcome = port.map { Self.handshake(with: .ipv4(address, $0)) }
             (trial.largestEcho, trial.mtu) = (try? Self.echo(address)) ?? (0, 0)
             return trial

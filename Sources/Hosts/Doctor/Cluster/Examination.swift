@@ -26,10 +26,17 @@ package struct Examination: Sendable {
                     "only the paths between \(Probe.peerLimit) nodes were checked",
                     advice: "Name the other nodes in further runs."))
         }
+        let networks = try await engine.clusterNetworks()
         findings += await PathCheck(
             of: checked, beside: Self.members(others, engine: engine, time: time),
-            needsEncryption: try await engine.clusterNetworks().contains(where: \.isEncrypted)
+            needsEncryption: networks.contains(where: \.isEncrypted)
         ).run()
+        // A leader of an earlier version does not know the route.
+        let pool = try? await engine.fetch(AddressPool.self, ["cluster", "network", "pool"])
+        findings += OverlapCheck(networks: networks, pool: pool).findings(
+            on: nodes.compactMap { node in
+                examined.first { $0.examiner.nodeID == node.id }.map { (node: node, report: $0.report) }
+            })
         if !findings.contains(where: { $0.check == .ports && $0.severity == .error }) {
             findings += overlayFindings(among: nodes + others)
         }
@@ -59,17 +66,30 @@ package struct Examination: Sendable {
         findings += checks.compactMap { try? $0.get() }
     }
 
-    /// The nodes whose VXLAN packets get no answer although the ports are open.
+    /// The paths on which VXLAN packets get no answer although the ports are open.
     private func overlayFindings(among nodes: [Node]) -> [Finding] {
-        examined.compactMap { _, report in
-            let silent = nodes.filter { $0.status.state == .ready && report.silentPeers?.contains($0.id) == true }
-            guard !silent.isEmpty else { return nil }
-            return Finding(
-                .error, .network, on: report.name,
-                "its packets on overlay networks get no answer from \(silent.map(\.displayName).joined(separator: ", "))",
-                advice:
-                    "A node accepts them only from the addresses of members. Set 'public-addr' on a node whose router sends them "
-                    + "from another address, or choose another 'data-path-port' if the provider drops VXLAN.")
+        examined.flatMap { _, report -> [Finding] in
+            func finding(_ packets: String, lostTo ids: [String]?, advice: String) -> Finding? {
+                let silent = nodes.filter { $0.status.state == .ready && ids?.contains($0.id) == true }
+                guard !silent.isEmpty else { return nil }
+                let names = silent.map(\.displayName).joined(separator: ", ")
+                return Finding(
+                    .error, .network, on: report.name, "its \(packets) on overlay networks get no answer from \(names)",
+                    advice: advice)
+            }
+            return [
+                finding(
+                    "packets", lostTo: report.silentPeers,
+                    advice:
+                        "A node accepts them only from the addresses of members. Set 'public-addr' on a node whose router sends them "
+                        + "from another address, or choose another 'data-path-port' if the provider drops VXLAN."),
+                finding(
+                    "TCP packets", lostTo: report.peersWithoutTCP,
+                    advice:
+                        "Pings pass, so a network card probably corrupts checksums. Run 'ethtool -K INTERFACE "
+                        + "tx-checksum-ip-generic off' on these hosts, and add that setting to their network configuration."
+                ),
+            ].compactMap(\.self)
         }
     }
 

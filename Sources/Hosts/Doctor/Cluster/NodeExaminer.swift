@@ -8,11 +8,13 @@ package struct NodeExaminer: Sendable {
 
     private let engine: EngineClient
     private let path: [String]
+    let nodeID: String?
     let time: any TimeSource
 
     /// - Parameter nodeID: the node that the leader is to ask; nil for the daemon of `engine` itself.
     package init(_ engine: EngineClient, nodeID: String? = nil, time: any TimeSource) {
         (self.engine, self.time) = (engine, time)
+        self.nodeID = nodeID
         path = (nodeID.map { ["cluster", "nodes", $0] } ?? []) + ["diagnosis"]
     }
 

@@ -140,7 +140,7 @@ extension NetworkRequest {
 
     /// The error for exhausted address pools. It names the network of a host if that uses them up.
     private static func exhaustion(_ snapshot: Snapshot) -> String {
-        let pools = snapshot.addressPools
+        let pools = snapshot.addressPool.prefixes
         let hosts = snapshot.presentNodes.flatMap { node in
             (node.description.hostNetwork?.subnets ?? []).filter { own in pools.contains { own.overlaps($0) } }
                 .map { (subnet: $0, host: node.description.hostname) }
@@ -148,6 +148,7 @@ extension NetworkRequest {
         let examples = hosts.prefix(3).map { "\($0.host) reaches \($0.subnet) in its own network" }
         return "no free subnet in the address pool \(pools.map { "\($0)" }.joined(separator: ", ")): "
             + (examples.isEmpty ? "networks use all of it" : examples.joined(separator: ", "))
-            + ". Choose a subnet with --subnet, or with ipam.config in a Compose file"
+            + ". Choose a subnet with --subnet, or with ipam.config in a Compose file, or add a range with "
+            + "'clusterctl network pool'"
     }
 }

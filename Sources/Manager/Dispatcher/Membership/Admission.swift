@@ -26,7 +26,7 @@ package struct Admission: Sendable {
         first: Joiner
     ) async throws {
         let used = first.description.hostNetwork?.subnets ?? []
-        let pools = try Self.pools(request, avoiding: used)
+        let pool = try Self.pool(request, avoiding: used)
         let ingress = try Self.ingressSubnet(request, avoiding: used)
         let digest = Digest.base36(authority.root.digest)
         let tokens = JoinTokens(
@@ -52,7 +52,7 @@ package struct Admission: Sendable {
             let now = transaction.now
             var cluster = Cluster(
                 id: clusterID, createdAt: now, spec: clusterSpec, dataPathPort: UInt32(dataPathPort),
-                defaultAddressPool: pools, subnetSize: request.subnetSize.flatMap { $0 == 0 ? nil : $0 } ?? 24)
+                defaultAddressPool: pool.ranges, subnetSize: pool.subnetSize)
             cluster.hasDefaultNetwork = true
             try transaction.put(cluster)
             var secrets = ClusterSecrets(
@@ -128,32 +128,12 @@ package struct Admission: Sendable {
         return end.localAddress?.description ?? end.hosts.first?.description ?? host
     }
 
-    private static func pools(_ request: SwarmInitRequest, avoiding used: [IPv4Prefix]) throws -> [String] {
-        let given = request.defaultAddressPool ?? []
-        for text in given {
-            if text.utf8.contains(UInt8(ascii: ":")) {
-                throw HTTPError(
-                    .notImplemented,
-                    "an IPv6 address pool (--default-addr-pool \(text.prefix(60))) is not supported yet")
-            }
-            guard let pool = IPv4Prefix(text), pool.address == pool.first, pool.length <= 24 else {
-                throw HTTPError(
-                    .badRequest, "invalid default address pool \(text): it must be an IPv4 prefix such as 10.20.0.0/16")
-            }
-        }
-        if let size = request.subnetSize, size != 0, !(16...29).contains(size) {
-            throw HTTPError(
-                .badRequest, "invalid subnet size \(size) for the default address pool: it must be from 16 to 29")
-        }
-        let pools = given.isEmpty ? ["10.0.0.0/8"] : given
-        let size = request.subnetSize.flatMap { $0 == 0 ? nil : Int($0) } ?? 24
-        guard SubnetPool.subnet(of: pools.compactMap { IPv4Prefix($0) }, length: size, avoiding: used) != nil else {
-            throw HTTPError(
-                .badRequest,
-                "this host uses the whole address pool \(pools.joined(separator: ", ")) itself: it has routes or name servers "
-                    + "there. Choose another range for the cluster's networks with --default-addr-pool")
-        }
-        return pools
+    private static func pool(_ request: SwarmInitRequest, avoiding used: [IPv4Prefix]) throws -> AddressPool {
+        var pool = AddressPool.standard
+        if let ranges = request.defaultAddressPool, !ranges.isEmpty { pool.ranges = ranges }
+        if let size = request.subnetSize, size != 0 { pool.subnetSize = size }
+        try pool.check(hosts: used, advice: "Choose another range for the cluster's networks with --default-addr-pool")
+        return pool
     }
 
     /// The one asked for, or the first that neither the host nor a small pool of the request has.

@@ -13,7 +13,7 @@ extension SubnetPool {
 
 extension Snapshot {
     /// Subnets that hosts have routes, addresses or name servers in.
-    var hostSubnets: [IPv4Prefix] {
+    package var hostSubnets: [IPv4Prefix] {
         // Most hosts of a cluster say the same.
         Set(presentNodes.flatMap { $0.description.hostNetwork?.subnets ?? [] }).sorted()
     }
@@ -21,18 +21,17 @@ extension Snapshot {
     /// All nodes but those that have left and are only remembered.
     package var presentNodes: [Node] { all(Node.self) { !$0.status.hasLeft } }
 
-    /// The address pools of the cluster's networks.
-    package var addressPools: [IPv4Prefix] {
-        (all(Cluster.self).first?.defaultAddressPool ?? ["10.0.0.0/8"]).compactMap { IPv4Prefix($0) }
+    /// The ranges from which new networks get their subnets.
+    package var addressPool: AddressPool {
+        all(Cluster.self).first.map { AddressPool(ranges: $0.defaultAddressPool, subnetSize: $0.subnetSize) }
+            ?? .standard
     }
 
     /// A subnet from the pools that neither a network nor a host uses; nil if there is none.
     ///
     /// - Parameter length: of its prefix; nil for the cluster's usual one.
     package func freeSubnet(length: Int? = nil) -> IPv4Prefix? {
-        SubnetPool.subnet(
-            of: addressPools, length: length ?? Int(all(Cluster.self).first?.subnetSize ?? 24),
-            avoiding: all(Network.self).compactMap(\.subnet) + hostSubnets)
+        addressPool.freeSubnet(length: length, besides: all(Network.self).compactMap(\.subnet), hosts: hostSubnets)
     }
 
     /// A new network of the cluster's own, with room for 4,000 tasks and nodes if the pools have that. Its ID is added to a name that
@@ -41,7 +40,7 @@ extension Snapshot {
         let length = 20
         var network = Network(id: id, createdAt: now, name: name + (named(Network.self, name).isEmpty ? "" : "-\(id)"))
         // Without a subnet it gets one of the usual size.
-        if addressPools.contains(where: { $0.length < length }), let subnet = freeSubnet(length: length) {
+        if addressPool.prefixes.contains(where: { $0.length < length }), let subnet = freeSubnet(length: length) {
             network.ipam.config = [.init(subnet: "\(subnet)", gateway: "\(subnet.first.advanced(by: 1))")]
         }
         return network
@@ -50,6 +49,6 @@ extension Snapshot {
     /// A subnet for the ingress network, which every task with a published port is on; nil if there is none.
     package func freeIngressSubnet() -> IPv4Prefix? {
         SubnetPool.ingressSubnet(
-            beside: addressPools, avoiding: all(Network.self).compactMap(\.subnet) + hostSubnets)
+            beside: addressPool.prefixes, avoiding: all(Network.self).compactMap(\.subnet) + hostSubnets)
     }
 }

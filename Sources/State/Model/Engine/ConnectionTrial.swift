@@ -16,6 +16,8 @@ public struct ConnectionTrial: Codable, Sendable, Equatable {
     public var largestEcho = 0
     /// The size of the largest packet that the container sends to that address.
     public var mtu = 0
+    /// The container's own subnet that contains the address; nil if its default route leads there.
+    public var subnet: String?
 
     public init() {}
 
@@ -25,5 +27,6 @@ public struct ConnectionTrial: Codable, Sendable, Equatable {
         case outcome = "Outcome"
         case largestEcho = "LargestEcho"
         case mtu = "MTU"
+        case subnet = "Subnet"
     }
 }

@@ -2,7 +2,7 @@ public import Platform
 
 /// A node's report about its host's own network: the cluster's networks keep away from it, and users hear of conflicts.
 public struct HostNetwork: Codable, Sendable, Equatable {
-    /// Subnets that the host has routes, addresses or name servers in, ordered.
+    /// Subnets that the host has routes, addresses, gateways or name servers in, ordered.
     public var subnets: [IPv4Prefix]
     /// Published ports that another program on the host uses, ordered.
     public var takenPorts: [TakenPort]
@@ -18,6 +18,11 @@ public struct HostNetwork: Codable, Sendable, Equatable {
         self.subnets = subnets
         self.takenPorts = takenPorts
         self.problems = problems
+    }
+
+    /// The /16 around a subnet of a host. In clouds and offices, the host reaches the rest of it by its default route.
+    public static func surroundings(of subnet: IPv4Prefix) -> IPv4Prefix {
+        IPv4Prefix(address: subnet.address, length: min(subnet.length, 16)).network
     }
 
     enum CodingKeys: String, CodingKey {

@@ -16,6 +16,7 @@ struct ConnectionTest {
     /// Nil for a container without a service.
     private let client: Service?
     private let nodeID: String?
+    private let isOnHostNetwork: Bool
     private let services: [Service]
     /// Names by ID, as far as the caller may read them.
     private let networks: [String: String]
@@ -30,6 +31,7 @@ struct ConnectionTest {
         // A worker knows none of these.
         services = (try? await session.engine.fetch([Service].self, ["services"])) ?? []
         client = services.first { $0.id == labels?["com.docker.swarm.service.id"]?.text }
+        isOnHostNetwork = client?.spec.isOnHostNetwork ?? (container["HostConfig"]?["NetworkMode"]?.text == "host")
         networks = (try? await session.engine.networkNames()) ?? [:]
         nodes = (try? await session.engine.fetch([Node].self, ["nodes"]).namesByID) ?? [:]
     }
@@ -186,7 +188,8 @@ struct ConnectionTest {
         let logs = "Run 'clusterctl service logs \(task.serviceName)'."
         guard result.outcome == .refused else {
             return Failure(
-                "\(taskName) does not accept connections on port \(port) in time", hint: "It may be overloaded. \(logs)"
+                "\(taskName) does not accept connections on port \(port) in time",
+                hint: "It may be overloaded. \(logs) 'clusterctl doctor' tests TCP between the nodes."
             )
         }
         guard let all = await listeners(of: task) else {
@@ -210,14 +213,29 @@ struct ConnectionTest {
             throw Failure("\(host) is no service, so its port is not known", hint: "Name one, as in \(host):443.")
         }
         try await checkPolicy(to: address, port)
-        switch try await trial(address, port: port).outcome {
+        let result = try await trial(address, port: port)
+        switch result.outcome {
         case .connected: session.console.line("\(name) reaches \(host):\(port)")
         case .refused: throw Failure("\(address) refuses port \(port)", hint: "Check that its server listens there.")
         case .unreachable, .timedOut, nil:
+            if let subnet = result.subnet, !isOnHostNetwork { throw await hidden(address, by: subnet) }
             throw Failure(
                 "\(address) does not answer on port \(port)",
                 hint: "Check its firewall, and whether \(nodeName(nodeID)) itself reaches it.")
         }
+    }
+
+    /// The failure for an address in one of the container's own subnets, which packets never leave.
+    private func hidden(_ address: String, by subnet: String) async -> Failure {
+        let all = (try? await session.engine.clusterNetworks()) ?? []
+        let network = all.first { $0.ipam.config?.contains { $0.subnet == subnet } == true }
+        let owner = network.map { "the network \($0.networkName)" } ?? "a network of \(name)"
+        return Failure(
+            "\(address) does not answer. It is in \(subnet), the subnet of \(owner), which hides other machines with such addresses",
+            hint: "To reach them, remove the network and create it again with another subnet. "
+                + (network == nil
+                    ? "For the bridge to the host, set 'gateway-pool' in clusterd.conf on \(nodeName(nodeID)) and reboot."
+                    : "'clusterctl network pool' sets the range for new networks."))
     }
 
     private func trial(_ host: String, port: UInt16?) async throws -> ConnectionTrial {

@@ -247,8 +247,8 @@ actor AgentRole {
     /// Compares the node's networks with the desired state now, and repairs them.
     func repairNetwork() async throws -> NetworkReport { try await network.repair() }
 
-    /// The IDs of the nodes that do not answer on the ingress network.
-    func silentPeers() async throws -> [String] { try await network.silentPeers() }
+    /// The IDs of the nodes that do not answer on the ingress network, at all or by TCP.
+    func testPeers() async throws -> (silent: [String], withoutTCP: [String]) { try await network.testPeers() }
 
     var publicAddresses: [String]? { get async { await network.hostNetwork?.publicAddresses } }
 

@@ -141,7 +141,7 @@ extension DaemonConfiguration {
         Flag(
             name: "gateway-pool", value: "CIDR",
             help:
-                "Range from which the bridge that connects containers to this host takes a subnet (default 172.16.0.0/12)"
+                "Range from which the bridge that connects containers to this host takes a subnet (default 172.17.0.0 to 172.31.255.255)"
         ) {
             guard let value = IPv4Prefix($1), value.address == value.first, (8...24).contains(value.length) else {
                 throw ConfigurationError(

@@ -30,8 +30,8 @@ public struct DaemonConfiguration: Sendable {
     public var wireGuardPort: UInt16 = 4788
     /// Where this node receives the packets of other sites; 0 for a node that is to have no tunnels.
     public var sitePort: UInt16 = 4787
-    /// Where the subnet of the bridge between containers and host comes from.
-    public var gatewayPool = IPv4Prefix(address: IPv4Address(172, 16, 0, 0), length: 12)
+    /// Where the subnet of the bridge between containers and host comes from; nil for the default range.
+    public var gatewayPool: IPv4Prefix?
     /// Certificate and key of the API over TCP; nil for the cluster's own.
     public var apiTLS: APITLSFiles?
     /// Serve the API over TCP to anybody, without TLS.

@@ -38,5 +38,7 @@ extension HostNetwork {
 
 extension DaemonConfiguration {
     /// Subnets of 65,536 addresses, or the whole pool where it is smaller.
-    var gatewaySubnets: SubnetPool { SubnetPool(base: gatewayPool, subnetLength: max(16, gatewayPool.length)) }
+    var gatewaySubnets: SubnetPool {
+        gatewayPool.map { SubnetPool(base: $0, subnetLength: max(16, $0.length)) } ?? .gatewayDefault
+    }
 }

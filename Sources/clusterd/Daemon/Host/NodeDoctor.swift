@@ -94,6 +94,9 @@ final class NodeDoctor: Sendable {
             directory: configuration.dataDirectory, cgroup: node.agent.engine.configuration.cgroupParent,
             time: node.time)
         await checkNames(of: node, &report)
+        for problem in await node.agent.engine.bridgeProblems {
+            report.add(.warning, .firewall, problem, advice: "Containers on this node's own networks need that.")
+        }
         if await node.locked != nil {
             report.isConnected = false
             report.add(.error, .nodes, "this manager is locked", advice: "Run 'clusterctl unlock' on it.")
@@ -162,7 +165,9 @@ final class NodeDoctor: Sendable {
                 report.add(
                     .error, .network, problem, advice: "Remove the cause. The node tries again every 10 seconds.")
             }
-            report.silentPeers = try await agent.silentPeers()
+            let peers = try await agent.testPeers()
+            report.silentPeers = peers.silent
+            report.peersWithoutTCP = peers.withoutTCP
             guard network.repaired > 0 else { return }
             report.add(
                 .warning, .network, "\(network.repaired) interfaces, entries or rules differed from the desired state",

@@ -119,7 +119,7 @@ import Testing
             }
             try await api.cluster.addNode("n1")
             try await hostUses(["10.0.0.0/16", "10.1.0.128/25"])
-            #expect(api.cluster.snapshot.freeSubnet()?.description == "10.1.1.0/24")
+            #expect(api.cluster.snapshot.freeSubnet()?.description == "10.2.0.0/24")
 
             // One that its user chose is made, with a warning.
             let chosen = try await create(api, #"{"Name":"a","IPAM":{"Config":[{"Subnet":"10.0.7.0/24"}]}}"#)
@@ -127,11 +127,38 @@ import Testing
             #expect(chosen.member("Warning")?.hasPrefix("10.0.7.0/24 overlaps 10.0.0.0/16, which n1 uses") == true)
             #expect(try await create(api, #"{"Name":"b"}"#).member("Warning") == "")
 
+            // The surroundings of the hosts are the last resort.
+            try await hostUses((0...255).map { "10.\($0).0.0/24" })
+            #expect(api.cluster.snapshot.freeSubnet()?.description == "10.0.1.0/24")
+
             try await hostUses(["10.0.0.0/8"])
             let refused = try await create(api, #"{"Name":"c"}"#)
             #expect(refused.status == 409)
             #expect(refused.text.contains("n1 reaches 10.0.0.0/8"), "\(refused.text)")
             #expect(refused.text.contains("--subnet"), "\(refused.text)")
+        }
+    }
+
+    @Test func aChangedPoolServesNewNetworksEvenBesideAHost() async throws {
+        try await TestAPI.run { api in
+            func change(_ ranges: String, size: Int = 26) async throws -> TestAPI.Answer {
+                try await api.call(
+                    .post, "/cluster/network/pool", #"{"DefaultAddrPool":[\#(ranges)],"SubnetSize":\#(size)}"#)
+            }
+            try await api.cluster.addNode("n1")
+            try await api.cluster.change(Node.self, "n1") {
+                $0.description.hostNetwork = HostNetwork(subnets: [IPv4Prefix("10.9.0.0/24")].compactMap(\.self))
+            }
+            try await api.cluster.addNetwork("app", subnet: "10.1.0.0/24", vni: 5000)
+            for ranges in ["", #""10.9.0.0/24""#, #""10.9.0.1/16""#, #""nonsense""#] {
+                #expect(try await change(ranges).status == 400, "\(ranges)")
+            }
+            #expect(try await change(#""10.9.0.0/16""#, size: 30).status == 400)
+            #expect(try await api.get("/cluster/network/pool").decode(AddressPool.self) == .standard)
+
+            #expect(try await change(#""10.9.0.0/16","10.8.0.0/16""#).status == 200)
+            #expect(api.cluster.snapshot.freeSubnet()?.description == "10.9.1.0/26")
+            #expect(api.cluster.snapshot.named(Network.self, "app").first?.subnet?.description == "10.1.0.0/24")
         }
     }
 
