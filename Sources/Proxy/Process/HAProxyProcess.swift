@@ -49,7 +49,7 @@ struct HAProxyProcess: Sendable {
         try? JSON.decode([UInt16].self, from: Files.read("\(directory)/\(ProxyFiles.ports)"))
     }
 
-    /// Starts a master in a network namespace, and returns once its worker runs.
+    /// Starts a master in a network namespace, and returns once its worker answers.
     ///
     /// - Parameter onExit: called when the master has ended.
     static func start(
@@ -83,7 +83,8 @@ struct HAProxyProcess: Sendable {
         let api = RuntimeAPI(directory: directory, loop: loop)
         let hasEnd = try await loop.time.poll(every: Limits.poll, within: Limits.load) {
             if child.status != nil { throw process.refusal }
-            return (try? await api.processes().worker) != nil
+            guard let worker = try? await api.processes().worker else { return false }
+            return (try? await api.activeWorker()) == worker
         }
         guard hasEnd else {
             process.kill()
@@ -97,18 +98,20 @@ struct HAProxyProcess: Sendable {
         return process
     }
 
-    /// Has a new worker read the files. The former one finishes its requests.
+    /// Has a new worker read the files, and returns once only that worker receives commands. The previous one finishes its requests.
     func reload(_ api: RuntimeAPI) async throws {
         let before = try await api.processes()
+        let previous: Int32 = try await api.activeWorker()
         clearMessages()
-        Glibc.kill(pid, SIGUSR2)
-        var after = before
+        try await api.requestReload(within: Limits.load)
         let hasEnd = try await api.loop.time.poll(every: Limits.poll, within: Limits.load) {
-            after = (try? await api.processes()) ?? after
-            return after.reloads > before.reloads && after.worker != nil || Glibc.kill(pid, 0) != 0
+            guard Glibc.kill(pid, 0) == 0 else { throw refusal }
+            guard let after = try? await api.processes(), after.reloads > before.reloads else { return false }
+            guard let worker = after.worker, worker != previous else { throw refusal }
+            if after.formerWorkers.contains(previous), await api.isListening(former: previous) { return false }
+            return (try? await api.activeWorker()) == worker
         }
         guard hasEnd else { throw ProxyError("HAProxy has not reloaded within \(Limits.load)") }
-        if after.worker == before.worker { throw refusal }
     }
 
     /// Ends master and workers, and returns once the ports are free.

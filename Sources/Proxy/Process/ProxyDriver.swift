@@ -168,9 +168,9 @@ struct ProxyDriver: Sendable {
     private mutating func presentWorker() async throws -> Int32? {
         guard process != nil else { return nil }
         do {
-            let worker = try await api.processes().worker
-            // The master answers for a worker that hangs.
-            try await api.ping()
+            // Query both, because either the master or the worker can hang.
+            _ = try await api.processes()
+            let worker: Int32 = try await api.activeWorker()
             silences = 0
             return worker
         } catch {
@@ -211,7 +211,7 @@ struct ProxyDriver: Sendable {
             }
             do {
                 try await startOrReload(ports: table.listeners.ports)
-                loaded = Loaded(layout: layout, worker: try await api.processes().worker, programInode: inode)
+                loaded = Loaded(layout: layout, worker: try await api.activeWorker(), programInode: inode)
                 return log.info("HAProxy has loaded its configuration", ["routes": table.routes.count])
             } catch let refusal as HAProxyProcess.Refusal {
                 let (routes, hosts) = layout.culprits(in: refusal.messages)

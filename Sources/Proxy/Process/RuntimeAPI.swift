@@ -7,7 +7,7 @@ struct RuntimeAPI: Sendable {
     struct Processes: Equatable {
         /// Grows with each reload, whether it works or not.
         var reloads = 0
-        /// Nil while a reload is under way.
+        /// The newest worker. From HAProxy 3.1 on, it is listed while it still reads the configuration, and is nil if it has refused that.
         var worker: Int32?
         /// Workers of before a reload, which still have connections.
         var formerWorkers: [Int32] = []
@@ -43,8 +43,33 @@ struct RuntimeAPI: Sendable {
 
     func processes() async throws -> Processes { Processes(try await ask(ProxyFiles.masterSocket, "show proc; quit")) }
 
-    /// Returns if the worker answers.
-    func ping() async throws { _ = try await ask(ProxyFiles.workerSocket, "show version") }
+    /// The process ID of the worker that answers commands.
+    func activeWorker() async throws -> Int32 {
+        let info: String = try await ask(ProxyFiles.workerSocket, "show info")
+        guard let pid = Self.field("Pid", in: info).flatMap({ Int32($0) }) else {
+            throw ProxyError("HAProxy's worker does not report its process ID")
+        }
+        return pid
+    }
+
+    /// Whether a previous worker has yet to give up its sockets. Until it does, it can receive the commands for its successor.
+    func isListening(former worker: Int32) async -> Bool {
+        Self.field("Stopping", in: (try? await ask(former: worker, "show info")) ?? "") == "0"
+    }
+
+    /// Asks the master to reload, and waits until it closes the connection. That does not imply success.
+    ///
+    /// SIGUSR2 is not used, because some releases of HAProxy 3.2 ignore it after a failed reload (haproxy/haproxy 3229).
+    func requestReload(within limit: Duration) async throws {
+        let stream = try await connect(to: ProxyFiles.masterSocket)
+        // HAProxy 2.6 closes or resets the connection without a response.
+        _ = try? await exchange("reload", on: stream, within: limit)
+    }
+
+    /// A value from the response to `show info`.
+    private static func field(_ name: String, in info: String) -> Substring? {
+        info.lines.lazy.compactMap { $0.after(bytes: "\(name): ") }.first
+    }
 
     /// Has the worker carry out a command.
     func run(_ command: String) async throws {
@@ -108,9 +133,17 @@ struct RuntimeAPI: Sendable {
     }
 
     private func ask(_ socket: String, _ command: String) async throws -> String {
-        let stream = try await SocketStream.connect(to: .unix("\(directory)/\(socket)"), loop: loop)
+        try await exchange(command, on: try await connect(to: socket), within: Limits.answer)
+    }
+
+    private func connect(to socket: String) async throws -> SocketStream {
+        try await SocketStream.connect(to: .unix("\(directory)/\(socket)"), loop: loop)
+    }
+
+    /// Sends a command, reads the response, and closes the stream.
+    private func exchange(_ command: String, on stream: SocketStream, within limit: Duration) async throws -> String {
         defer { stream.close() }
-        return try await withTimeLimit(Limits.answer, on: loop.time, orThrow: ProxyError("HAProxy does not answer")) {
+        return try await withTimeLimit(limit, on: loop.time, orThrow: ProxyError("HAProxy does not answer")) {
             try await stream.write(Array("\(command)\n".utf8))
             var answer: [UInt8] = []
             while answer.count < Limits.answerBytes {
