@@ -15,13 +15,19 @@ enum StartFailure {
 
     /// A message of crun about a program in the words of runc, which clients look for.
     static func inFamiliarWords(_ message: String) -> String {
-        if let name = message.cut(bytes: "executable file `").after?.cut(bytes: "` not found in $PATH").before {
+        if let name = message.cut(bytes: "executable file `").after?.cut(bytes: "` not found").before {
             let reason =
                 name.contains(byte: "/")
                 ? "stat \(name): no such file or directory" : "executable file not found in $PATH"
             return "exec: \"\(name)\": \(reason)"
         }
-        // Also where the program is a directory.
+        // crun 1.21 and newer name the program, and say why it cannot be run.
+        for ending in ["` exists but it is not executable", "` is not a regular file"] {
+            if let parts = message.cut(bytes: "the path `").after?.cut(bytes: ending), parts.after != nil {
+                return "exec: \"\(parts.before)\": permission denied"
+            }
+        }
+        // Older versions have one message, also for a directory.
         return message.hasPrefix("open executable: ") ? "exec: permission denied" : message
     }
 
