@@ -206,7 +206,7 @@ let testTargets: [[Target]] = [
         tests("DashboardTests", of: ["Dashboard", "HTTP", "Platform"]),
         tests(
             "AgentTests", of: ["Agent", "Engine", "Images", "Model", "DockerAPI", "Platform", "ContainerTestSupport"]),
-        tests("ProxyTests", of: ["Proxy", "Model", "Curl", "Platform"], besides: ["haproxy.cfg"]),
+        tests("ProxyTests", of: ["Proxy", "Model", "HTTP", "Channels", "Curl", "Platform"], besides: ["haproxy.cfg"]),
         tests("OverlayTests", of: ["Overlay", "NetworkPolicy", "Model", "Platform", "CLinux"]),
         tests("SchedulerTests", of: ["Scheduler", "Model", "DockerAPI", "Platform"]),
         helper("TestSupport", on: ["Channels", "Platform"])),
@@ -229,7 +229,7 @@ let testTargets: [[Target]] = [
             "MonitoringTests",
             of: [
                 "Monitoring", "Releases", "Backups", "ControlAPI", "Dispatcher", "Planning", "Proxy", "APIClient",
-                "Store", "Model", "HTTP", "Curl", "Platform", "ManagerTestSupport",
+                "Store", "Model", "HTTP", "Channels", "Curl", "Platform", "ManagerTestSupport",
             ]),
         tests(
             "ReleasesTests",

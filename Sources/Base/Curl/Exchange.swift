@@ -54,6 +54,9 @@ final class Exchange: @unchecked Sendable {
         if let failure { throw failure }
         if isCancelled.load(ordering: .relaxed) { throw CancellationError() }
         if let error, !(request.acceptsPart && hasHead) { throw error }
+        if request.recordsCertificate, let pem = ccurl_get_certificate(handle.pointer) {
+            response.certificate = Array(String(cString: pem).utf8)
+        }
         return response
     }
 
@@ -125,6 +128,7 @@ final class Exchange: @unchecked Sendable {
 
     private func secure(_ handle: CurlHandle, _ settings: TransferSettings) throws {
         handle.set(CURLOPT_SSLVERSION, Int(CURL_SSLVERSION_TLSv1_2))
+        handle.set(CURLOPT_CERTINFO, request.recordsCertificate)
         if !settings.verifies {
             handle.set(CURLOPT_SSL_VERIFYPEER, false)
             handle.set(CURLOPT_SSL_VERIFYHOST, 0)

@@ -70,6 +70,8 @@ public struct TransferRequest: Sendable {
     public var onlyConnects = false
     /// Whether an earlier connection may serve, and this one others.
     public var sharesConnections = true
+    /// Whether the response includes the server's certificate. It needs `sharesConnections` off.
+    public var recordsCertificate = false
 
     public init(method: Method = .get, address: WebAddress, body: Body = .none) {
         self.method = method
@@ -98,6 +100,8 @@ public struct TransferResponse: Sendable {
     public var headers: [(name: String, value: String)] = []
     /// Empty where a sink took it.
     public var body: [UInt8] = []
+    /// The server's own certificate in PEM; nil without TLS or without `TransferRequest.recordsCertificate`.
+    public var certificate: [UInt8]?
 
     public var isSuccess: Bool { (200...299).contains(status) }
 

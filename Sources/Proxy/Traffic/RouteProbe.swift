@@ -1,4 +1,6 @@
+import Channels
 import Curl
+public import Model
 import Platform
 
 /// A request that a node sends through a proxy for the leader, to find out whether a route answers.
@@ -8,6 +10,8 @@ public struct RouteProbe: Codable, Sendable, Equatable {
         case status(Int)
         /// No connection came about, or the answer did not begin in time.
         case silence
+        /// The proxy responded, but its certificate is not among `RouteProbe.fingerprints`.
+        case wrongCertificate(status: Int)
     }
 
     /// The path at which a node takes a probe from the leader.
@@ -22,6 +26,8 @@ public struct RouteProbe: Codable, Sendable, Equatable {
     public var address: String
     public var key: String?
     public var timeoutMilliseconds: Int
+    /// The SHA-256 fingerprints of the certificates that the proxy may serve; nil for any. It needs `DispatchLevel.certificateProbes`.
+    public var fingerprints: [String]?
 
     public init(url: String, address: String, key: String?, timeout: Duration) {
         self.url = url
@@ -30,7 +36,21 @@ public struct RouteProbe: Codable, Sendable, Equatable {
         timeoutMilliseconds = Int(timeout / .milliseconds(1))
     }
 
-    /// Sends a GET, and follows no redirect. It accepts any certificate, because certificates have alerts of their own.
+    /// The fingerprints of the table's certificates for a route: that of its host, and that of a wildcard which covers it.
+    ///
+    /// - Returns: nil if the route has no TLS or no certificate yet, or if its host is an IP address, for which clients send no server name.
+    public static func fingerprints(of route: WebRoute, in table: ProxyTable) -> [String]? {
+        guard route.tls != .off, IPv4Address(route.host.text) == nil else { return nil }
+        let hosts: [RouteHost] = [route.host, route.host.wildcard].compactMap(\.self)
+        let all: [String] = hosts.compactMap { fingerprint(of: table.certificates[$0.text]?.bytes) }
+        return all.isEmpty ? nil : all
+    }
+
+    private static func fingerprint(of pem: [UInt8]?) -> String? {
+        pem.flatMap { try? Certificate(pem: $0) }.map { Digest.hex($0.digest) }
+    }
+
+    /// Sends a GET, and follows no redirect. It does not verify the certificate's chain or dates, which have alerts of their own.
     ///
     /// - Throws: `ProxyError` for an invalid URL, or `CancellationError`.
     public func send() async throws -> Answer {
@@ -42,10 +62,13 @@ public struct RouteProbe: Codable, Sendable, Equatable {
         request.timeout = .milliseconds(timeoutMilliseconds)
         request.limit = Self.bodyBytes
         request.acceptsPart = true
+        request.recordsCertificate = fingerprints != nil
         var settings = TransferSettings()
         settings.verifies = false
-        do { return .status(try await TransferPool().send(request, settings).status) } catch is TransferError {
-            return .silence
-        }
+        let response: TransferResponse
+        do { response = try await TransferPool().send(request, settings) } catch is TransferError { return .silence }
+        guard let fingerprints, let served = Self.fingerprint(of: response.certificate), !fingerprints.contains(served)
+        else { return .status(response.status) }
+        return .wrongCertificate(status: response.status)
     }
 }

@@ -1,5 +1,6 @@
 #pragma once
 #include <curl/curl.h>
+#include <string.h>
 
 // What libcurl spells as variadic functions, which Swift does not import: one function for each type of argument.
 
@@ -42,6 +43,14 @@ static inline CURLcode ccurl_set_progress_function(CURL *handle, ccurl_progress_
 }
 static inline CURLcode ccurl_set_seek_function(CURL *handle, ccurl_seek_function function) {
     return curl_easy_setopt(handle, CURLOPT_SEEKFUNCTION, function);
+}
+// The server's own certificate in PEM, after a transfer with CURLOPT_CERTINFO; NULL if there is none. The handle owns the text.
+static inline const char *ccurl_get_certificate(CURL *handle) {
+    struct curl_certinfo *chain = NULL;
+    if (curl_easy_getinfo(handle, CURLINFO_CERTINFO, &chain) != CURLE_OK || !chain || chain->num_of_certs < 1) return NULL;
+    for (struct curl_slist *field = chain->certinfo[0]; field; field = field->next)
+        if (strncmp(field->data, "Cert:", 5) == 0) return field->data + 5;
+    return NULL;
 }
 // 0 where libcurl does not know.
 static inline long ccurl_get_long(CURL *handle, CURLINFO info) {

@@ -50,6 +50,8 @@ public enum DispatchLevel {
     public static let subpathRestores = 3
     /// An agent understands `VolumeSeed.updates` and `ContainerSpec.renewalLabel`.
     public static let volumeUpdates = 3
+    /// An agent understands `RouteProbe.fingerprints`.
+    public static let certificateProbes = 3
     /// An agent answers `probe`.
     public static let nodeProbes = 3
     /// A manager takes `nodesLosingLargePackets`.

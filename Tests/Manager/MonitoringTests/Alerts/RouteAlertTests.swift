@@ -1,3 +1,4 @@
+import Channels
 import Model
 import Platform
 import Proxy
@@ -61,6 +62,29 @@ import Testing
         cluster.answer { _ in .status(200) }
         try await cluster.run(seconds: 40)
         #expect(cluster.messages.last == "end of node3")
+    }
+
+    @Test func aProxyWithTheWrongCertificateRaisesAnAlertOnceItsSendersAreUpgraded() async throws {
+        let cluster = try WatchedRoutes(labels: Self.quick)
+        let now: Timestamp = cluster.world.now
+        let site = try CertificateAuthority.make(clusterID: "c1", now: now)
+            .issue(forSite: "shop.test", validity: .seconds(90 * 86_400), now: now)
+        var row = SiteCertificate(host: try #require(RouteHost("shop.test")), createdAt: now)
+        row.issued = .init(pem: site.pem, directory: nil, notBefore: now, notAfter: site.certificate.notAfter)
+        try cluster.world.commit { [row] in try $0.put(row) }
+        cluster.answer { $0.checksCertificate && $0.proxy == "node3" ? .wrongCertificate(status: 200) : .status(200) }
+        func announce(_ level: Int) throws {
+            for number in 1...3 { try cluster.world.change(Node.self, "node\(number)") { $0.dispatchLevel = level } }
+        }
+        try announce(DispatchLevel.certificateProbes - 1)
+        try await cluster.run(seconds: 100)
+        #expect(!cluster.sent.isEmpty && cluster.sent.allSatisfy { !$0.checksCertificate })
+        try announce(DispatchLevel.current)
+        try await cluster.run(seconds: 230)
+        #expect(cluster.messages == ["warning route-down node3"])
+        let alert = try #require(cluster.listed.first)
+        #expect(alert.reason.hasSuffix("https://shop.test/ is served with the wrong certificate"))
+        #expect(alert.command == "systemctl restart clusterd")
     }
 
     @Test func probesDoNotCountAsErrorsOfVisitors() async throws {

@@ -18,6 +18,7 @@ final class WatchedRoutes {
         let url: String
         let sender: String
         let proxy: String
+        let checksCertificate: Bool
     }
 
     /// The proxies and the network between the nodes.
@@ -74,12 +75,13 @@ final class WatchedRoutes {
         } send: { [network, traffic] probe, node in
             let address = probe.address.cut(byte: ":").before
             let sent = Sent(
-                url: probe.url, sender: node.id, proxy: address == "127.0.0.1" ? node.id : "node\(address.suffix(1))")
+                url: probe.url, sender: node.id, proxy: address == "127.0.0.1" ? node.id : "node\(address.suffix(1))",
+                checksCertificate: probe.fingerprints != nil)
             network.sent.withLock { $0.append(sent) }
             let answer = network.answer.withLock { $0 }(sent)
             // A proxy counts a probe like any request.
             if answer != .silence {
-                traffic.apply(Self.report(.init(requests: 1, errors: answer.isFailure ? 1 : 0)), from: sent.proxy)
+                traffic.apply(Self.report(.init(requests: 1, errors: answer.countsAsError ? 1 : 0)), from: sent.proxy)
             }
             return answer
         }

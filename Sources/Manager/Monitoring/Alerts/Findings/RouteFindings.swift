@@ -102,11 +102,17 @@ struct RouteFindings {
         return failure.last - max(failure.first, explainedAt[serviceID] ?? failure.first) >= delay
     }
 
+    /// A daemon reloads HAProxy when it starts, which closes no connection.
+    private static let reloadAdvice: (String, String) = (
+        "Restart the daemon on each node that serves it, which reloads the proxy", "systemctl restart clusterd"
+    )
+
     private static func down(_ failure: ProbeResults.Failure, of service: Service) -> Alert {
         let name = service.name ?? service.id
         return Alert(
             .routeDown, .critical, about: service.alertObject, key: key, reason: "\(name): \(failure.text)",
-            advice: ("Read its last output", "clusterctl service logs \(name) --tail 50"))
+            advice: failure.hasWrongCertificate
+                ? reloadAdvice : ("Read its last output", "clusterctl service logs \(name) --tail 50"))
     }
 
     /// The finding about the route with the most errors. Half of the limits keep a listed alert from ending.
@@ -151,7 +157,8 @@ struct RouteFindings {
             let alert = Alert(
                 .routeDown, about: node.alertObject,
                 reason: "only through the proxy on \(node.displayName), \(failures[0].text)\(more)",
-                advice: ("Check the network between the nodes", "clusterctl doctor"))
+                advice: failures[0].hasWrongCertificate
+                    ? reloadAdvice : ("Check the network between the nodes", "clusterctl doctor"))
             return Finding(alert, for: .service)
         }
         let undecided = open.filter { alert in

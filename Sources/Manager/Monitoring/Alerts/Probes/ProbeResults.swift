@@ -9,6 +9,8 @@ struct ProbeResults: Sendable, Equatable {
         let routeID: String
         /// The URL and its last answer, in words.
         let text: String
+        /// True if the proxy serves another certificate than the route's.
+        let hasWrongCertificate: Bool
         /// The node whose proxy was tried first.
         let proxyID: String
         /// False if another proxy serves the route.
@@ -33,11 +35,22 @@ extension RouteProbe.Answer {
         return code >= 500 && code != 501
     }
 
+    /// Whether the probe is subtracted from the route's errors, and not only from its requests.
+    var countsAsError: Bool {
+        switch self {
+        case .status(let code), .wrongCertificate(let code): code >= 500
+        case .silence: true
+        }
+    }
+
+    var hasWrongCertificate: Bool { if case .wrongCertificate = self { true } else { false } }
+
     /// Completes a sentence that begins with the URL.
     func text(timeout: Duration) -> String {
-        guard case .status(let code) = self else {
-            return "gets no answer within \(DurationText.exact(timeout.nanoseconds))"
+        switch self {
+        case .status(let code): "answers with the status \(code)"
+        case .silence: "gets no answer within \(DurationText.exact(timeout.nanoseconds))"
+        case .wrongCertificate: "is served with the wrong certificate"
         }
-        return "answers with the status \(code)"
     }
 }

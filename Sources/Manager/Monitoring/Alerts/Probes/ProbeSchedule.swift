@@ -36,6 +36,8 @@ struct ProbeSchedule {
         let url: String
         let port: UInt16
         let key: String?
+        /// See `RouteProbe.fingerprints`.
+        let fingerprints: [String]?
         let timeout: Duration
         /// One or two. The second is tried only if the first fails.
         let ways: [Way]
@@ -110,7 +112,8 @@ struct ProbeSchedule {
                 $0.isEverywhere == isEverywhere && (isEverywhere || $0.proxyID == proxyID) ? $0 : nil
             }
             own.failure = .init(
-                routeID: check.routeID, text: "\(check.url) \(answer.text(timeout: check.timeout))", proxyID: proxyID,
+                routeID: check.routeID, text: "\(check.url) \(answer.text(timeout: check.timeout))",
+                hasWrongCertificate: answer.hasWrongCertificate, proxyID: proxyID,
                 isEverywhere: isEverywhere, first: earlier?.first ?? now, last: now)
         } else {
             own.failure = nil
@@ -141,7 +144,7 @@ struct ProbeSchedule {
         guard !proxies.isEmpty else { return nil }
         return Check(
             serviceID: id, routeID: route.id, url: url, port: port, key: table.listeners.probeKey,
-            timeout: limits.duration(.probeTimeout),
+            fingerprints: RouteProbe.fingerprints(of: route, in: table), timeout: limits.duration(.probeTimeout),
             ways: proxies.map { Way(proxy: $0, sender: Self.sender(to: $0, among: proxies, snapshot)) })
     }
 

@@ -84,12 +84,13 @@ actor RouteProber {
     private func probe(_ address: IPv4Address, from node: Node, _ check: ProbeSchedule.Check, _ traffic: TrafficBoard)
         async throws -> RouteProbe.Answer
     {
-        let probe = RouteProbe(
+        var probe = RouteProbe(
             url: check.url, address: "\(address):\(check.port)", key: check.key, timeout: check.timeout)
-        let answer = try await withTimeLimit(check.timeout + Limits.call, on: clock) { [send] in
+        if node.reaches(dispatchLevel: DispatchLevel.certificateProbes) { probe.fingerprints = check.fingerprints }
+        let answer = try await withTimeLimit(check.timeout + Limits.call, on: clock) { [send, probe] in
             try await send(probe, node)
         }
-        traffic.discountProbe(of: check.routeID, isError: answer.isFailure || answer == .status(501))
+        traffic.discountProbe(of: check.routeID, isError: answer.countsAsError)
         return answer
     }
 }
