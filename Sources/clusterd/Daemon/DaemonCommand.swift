@@ -57,6 +57,7 @@ public enum DaemonCommand {
             deadline.set(after: Limits.end)
             return number
         }
+        try await ThreadIsolation.verify()
         Metrics.shared.addProcess()
         try Files.createDurableDirectories(configuration.dataDirectory, mode: 0o711)
         try Files.createDirectories(configuration.runDirectory, mode: 0o711)

@@ -28,6 +28,14 @@ import Testing
         #expect(try Self.settings() == before)
     }
 
+    @Test func checkPassesOnlyIfTheRuntimeCallsTheHook() async throws {
+        try await ThreadIsolation.verify()
+        let startedElsewhere = Task {}
+        await #expect(throws: ThreadIsolation.UnsupportedRuntime.self) {
+            try await ThreadIsolation.verify { startedElsewhere }
+        }
+    }
+
     @Test func startedThreadHasTheSettingsOfTheProcess() async throws {
         let before = try Self.settings()
         let (results, sender) = AsyncStream.makeStream(of: [String].self)

@@ -12,20 +12,43 @@ package enum ThreadIsolation {
     package typealias Enqueue = @convention(thin) (UnownedJob) -> Void
     package typealias Hook = @convention(thin) (UnownedJob, Enqueue) -> Void
 
+    /// The runtime does not call `hook`.
+    package struct UnsupportedRuntime: Error, CustomStringConvertible {
+        package var description: String {
+            "this Swift runtime ignores swift_task_enqueueGlobal_hook, so the daemon's threads could run in the namespaces of "
+                + "containers. Install a released package, or build Martlet with a Swift version that the manual lists as tested"
+        }
+    }
+
     private static let relay = Mutex<EventLoop?>(nil)
 
     /// Its value is the relay on an isolated thread, and nil on other threads.
-    private static let key: pthread_key_t = {
-        var key = pthread_key_t()
-        let status: Int32 = pthread_key_create(&key, nil)
-        precondition(status == 0, "no thread key is left")
-        return key
-    }()
+    private static let key: pthread_key_t = makeKey()
+    /// Its value is not nil on a thread that has passed a job to the relay.
+    private static let hasRelayedKey: pthread_key_t = makeKey()
 
     /// The runtime passes each job for the pool to this function, if it is set.
     package static var hook: Hook? {
         get { cl_enqueue_hook().assumingMemoryBound(to: Hook?.self).pointee }
         set { cl_enqueue_hook().assumingMemoryBound(to: Hook?.self).pointee = newValue }
+    }
+
+    /// Checks that a task which an isolated thread starts goes through the relay, and then runs. `hook` is undocumented, so a new runtime
+    /// may stop calling it.
+    ///
+    /// - Parameter startTask: tests replace it to bypass the hook.
+    /// - Throws: `UnsupportedRuntime`, or `SystemError` if no thread can be started.
+    package static func verify(
+        // The task is empty, and is awaited below.
+        startTask: @escaping @Sendable () -> Task<Void, Never> = { Task.detached {} }
+    ) async throws {
+        let task: Task<Void, Never> = try await runOnThread(named: "isolation-check") {
+            try begin()
+            let task: Task<Void, Never> = startTask()
+            guard pthread_getspecific(hasRelayedKey) != nil else { throw UnsupportedRuntime() }
+            return task
+        }
+        await task.value
     }
 
     /// Calls unshare(2).
@@ -60,7 +83,15 @@ package enum ThreadIsolation {
     /// Passes a job to the pool. A simulation that sets `hook` calls this for the jobs that it does not take.
     package static func pass(_ job: UnownedJob, to enqueue: Enqueue) {
         guard let relay = currentRelay else { return enqueue(job) }
+        pthread_setspecific(hasRelayedKey, Unmanaged.passUnretained(relay).toOpaque())
         relay.submit { enqueue(job) }
+    }
+
+    private static func makeKey() -> pthread_key_t {
+        var key = pthread_key_t()
+        let status: Int32 = pthread_key_create(&key, nil)
+        precondition(status == 0, "no thread key is left")
+        return key
     }
 
     /// The first call starts the relay, before any thread is isolated.
