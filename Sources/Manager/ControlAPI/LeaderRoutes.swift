@@ -31,6 +31,7 @@ public struct LeaderRoutes: Sendable {
         PolicyRoutes.register(in: &self)
         DefaultNetworkRoutes.register(in: &self)
         AddressPoolRoutes.register(in: &self)
+        ClientAddressRoutes.register(in: &self)
         ClusterRoutes.register(in: &self)
         ClientCertificateRoutes.register(in: &self)
         FileRoutes<SecretKind>.register(in: &self)

@@ -16,6 +16,8 @@ struct HostRules: Sendable, Equatable {
     var ports: [Port]
     /// The IPv6 subnet of the gateway bridge; nil while no network of this node has IPv6.
     var ipv6Subnet: IPv6Prefix?
+    /// Nil on a node without an ingress router.
+    var routed: RoutedPorts?
 
     /// A published port with the backends it leads to from this node.
     struct Port: Sendable, Equatable {
@@ -86,6 +88,7 @@ struct HostRules: Sendable, Equatable {
         if ports.contains(where: \.isWaiting) {
             table.chains.append(.init("wait", .filter, .output, priority: FilterTable.Priority.filter, waits))
         }
+        routed?.add(to: &table)
         return table
     }
 

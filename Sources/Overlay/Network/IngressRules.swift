@@ -11,7 +11,7 @@ struct IngressRules: Sendable, Equatable {
 
     /// This node's own address on the ingress network.
     var address: IPv4Address
-    /// Published ports with tasks on other nodes, with their addresses on the ingress network. Ordered by transport and
+    /// Published ports that the host sends here, with their tasks' addresses on the ingress network. Ordered by transport and
     /// port.
     var ports: [HostRules.Port]
     /// See `LostAddresses`.

@@ -72,21 +72,21 @@ extension NodeNetwork {
         isUpgraded = true
     }
 
-    /// What the router should do: nil if there is none. While a port leads to tasks on this node, its entry stays as it is:
+    /// What the router should do: nil if there is none. While a port leads only to tasks on this node, its entry stays as it is:
     /// nothing new comes to the router.
     func ingressRules(_ published: [PublishedPort], _ ingress: OverlayNetwork?) -> IngressRules? {
         guard let router, let ingress else { return nil }
         let ports = published.compactMap { port -> HostRules.Port? in
             guard port.hostTaskID == nil else { return nil }
             let ready = ingress.endpoints.filter { $0.serviceID == port.serviceID && $0.isReady }
+            let local = ready.filter { $0.nodeID == configuration.nodeID && gatewayAddresses[$0.taskID] != nil }
             // What an earlier process made is not known.
-            if let ingressRules,
-                ready.contains(where: { $0.nodeID == configuration.nodeID && gatewayAddresses[$0.taskID] != nil })
-            {
+            if let ingressRules, !local.isEmpty, port.isSpread != true {
                 return ingressRules.ports.first { $0.transport == port.transport && $0.port == port.port }
             }
             let others = ready.filter { $0.nodeID != configuration.nodeID }
-            let backends = preferred(others, on: ingress).map(\.address).sorted()
+            let backends = preferred(port.isSpread == true ? local + others : others, on: ingress).map(\.address)
+                .sorted()
             guard !backends.isEmpty else { return nil }
             return .init(transport: port.transport, port: port.port, targetPort: port.targetPort, backends: backends)
         }

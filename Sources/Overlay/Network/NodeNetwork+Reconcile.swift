@@ -103,6 +103,7 @@ extension NodeNetwork {
         // Right before the host's rules: those of an earlier version lead past the router, and end with its former leg.
         do {
             report.add(try reconcileRouter(state, isRepair: isRepair))
+            report.add(try reconcileClientAddresses(state, isRepair: isRepair))
         } catch {
             report.problems.append("ingress router: \(error)")
         }
@@ -248,7 +249,8 @@ extension NodeNetwork {
                 // Where nobody serves a port, all packets to it are refused: the answers to a client as well.
                 if ofClients.contains(key) { return !port.backends.isEmpty && port.addresses == nil }
                 return taken[key] == nil
-            }, ipv6Subnet: hasIPv6Tasks(state) ? gateway.subnets.ipv6 : nil)
+            }, ipv6Subnet: hasIPv6Tasks(state) ? gateway.subnets.ipv6 : nil,
+            routed: gatewayAddresses[IngressRules.sandboxID].map { RoutedPorts(state.publishedPorts, router: $0) })
         // As long as the host may send a port's connections to the router, the router has to know where they go.
         report.add(try ensure(routing?.keeping(ingressRules), isRepair: isRepair))
         report.add(try ensure(rules, isRepair: isRepair))
@@ -322,6 +324,7 @@ extension NodeNetwork {
     }
 
     /// Where a published port leads: to ready tasks on this node, else to the ingress router, which knows those elsewhere.
+    /// The router also gets the connections that are spread over the tasks of several nodes.
     private func port(for published: PublishedPort, ingress: OverlayNetwork?) -> HostRules.Port {
         var backends: [IPv4Address] = []
         if let taskID = published.hostTaskID {
@@ -329,7 +332,8 @@ extension NodeNetwork {
         } else if let ingress {
             let ready = ingress.endpoints.filter { $0.serviceID == published.serviceID && $0.isReady }
             backends = ready.filter { $0.nodeID == configuration.nodeID }.compactMap { gatewayAddresses[$0.taskID] }
-            if backends.isEmpty, router != nil, let address = gatewayAddresses[IngressRules.sandboxID],
+            if backends.isEmpty || published.isSpread == true, router != nil,
+                let address = gatewayAddresses[IngressRules.sandboxID],
                 ready.contains(where: { $0.nodeID != configuration.nodeID })
             {
                 return HostRules.Port(

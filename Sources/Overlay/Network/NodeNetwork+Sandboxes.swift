@@ -53,7 +53,8 @@ extension NodeNetwork {
         if attached.hasGateway {
             guard gatewayLeg != nil, ports.contains(NodeNetworkConfiguration.gatewayPort(taskID)) else { return false }
         }
-        let seals = [seal] + (attached.resolver.map { [PacketFilter.Seal($0)] } ?? [])
+        let others = [attached.resolver, attached.clientAddresses?.filterTable].compactMap(\.self)
+        let seals = [seal] + others.map(PacketFilter.Seal.init)
         return (try? sandbox(taskID).isIntact(legs, gateway: gatewayLeg, seals)) ?? false
     }
 
@@ -100,7 +101,7 @@ extension NodeNetwork {
             let mended = try sandbox(taskID).ensure(resolver)
             changed = changed || mended
         }
-        return changed
+        return try updateClientAddresses(of: taskID, in: state, isRepair: isRepair) || changed
     }
 
     /// The host name of a task stands for its address on its first network.

@@ -29,6 +29,7 @@ public actor NodeNetwork {
     /// The ingress router's leg on the ingress network, while this process has made or found it.
     var router: AttachedSandbox.Attachment?
     var ingressRules: IngressRules?
+    var clientAddresses: ClientAddressSetup?
     /// The legs of the proxy's sandbox as this process made them; nil if they have to be compared with the kernel's.
     var proxyLegs: [AttachedSandbox.Attachment]?
     /// Whether all objects of an earlier version are gone from the host.
@@ -89,6 +90,7 @@ public actor NodeNetwork {
         /// Flows may lead to backends that its services had before.
         var hasStaleFlows = false
         var resolver: FilterTable?
+        var clientAddresses: ClientAddressRules.Server?
 
         struct Attachment: Sendable, Equatable {
             var networkID: String
@@ -327,6 +329,7 @@ public actor NodeNetwork {
         (state, gateway, gatewayAllocator, hostRules) = (nil, nil, nil, nil)
         (segments, sandboxes, gatewayAddresses) = ([:], [:], [:])
         (router, ingressRules, proxyLegs) = (nil, nil, nil)
+        clientAddresses = nil
         (tunnelEnd, wireGuardSettings) = (nil, nil)
         (senderRules, hasSenderRules) = (nil, false)
         (enforcer, relay) = (PolicyEnforcer(configuration), configuration.relay)

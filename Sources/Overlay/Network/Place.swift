@@ -98,6 +98,8 @@ enum NamespaceSetting {
         try? set("netfilter/nf_conntrack_tcp_timeout_syn_sent", "1")
         // A client that has closed its sending side may wait long for its answer. The kernel would forget it after a minute.
         try? set("netfilter/nf_conntrack_tcp_timeout_close_wait", "3600")
+        // A segment outside the tracked window would not be translated, find no socket, and reset its connection.
+        try? set("netfilter/nf_conntrack_tcp_be_liberal", "1")
     }
 
     /// A segment: IPv6 off, because its searches for routers and neighbours are noise on an overlay.

@@ -16,7 +16,8 @@ extension FilterEncoder {
 
     private static func name(of expression: FilterExpression) -> String {
         switch expression {
-        case .payload: "payload"
+        case .payload, .setPayload: "payload"
+        case .setSegmentSize: "exthdr"
         case .meta: "meta"
         case .socketIsTransparent: "socket"
         case .conntrack, .tuple: "ct"
@@ -60,6 +61,16 @@ extension FilterEncoder {
             number(NFTA_PAYLOAD_BASE, base.rawValue)
             number(NFTA_PAYLOAD_OFFSET, offset)
             number(NFTA_PAYLOAD_LEN, length)
+        case .setPayload(let base, let offset, let length, let register, let checksumOffset):
+            number(NFTA_PAYLOAD_SREG, register)
+            number(NFTA_PAYLOAD_BASE, base.rawValue)
+            number(NFTA_PAYLOAD_OFFSET, offset)
+            number(NFTA_PAYLOAD_LEN, length)
+            number(
+                NFTA_PAYLOAD_CSUM_TYPE, (checksumOffset == nil ? NFT_PAYLOAD_CSUM_NONE : NFT_PAYLOAD_CSUM_INET).rawValue
+            )
+            number(NFTA_PAYLOAD_CSUM_OFFSET, checksumOffset ?? 0)
+        case .setSegmentSize(let register): segmentSize(&writer, from: register)
         case .meta(let key, let register):
             number(NFTA_META_DREG, register)
             number(NFTA_META_KEY, key.rawValue)
@@ -118,14 +129,7 @@ extension FilterEncoder {
             translation(&writer, NFT_NAT_DNAT.rawValue, family, address: address, port: port)
         case .sourceTranslation(let address):
             translation(&writer, NFT_NAT_SNAT.rawValue, family, address: address, port: nil)
-        case .reject(.tcpReset):
-            number(NFTA_REJECT_TYPE, NFT_REJECT_TCP_RST.rawValue)
-            writer.value(NFTA_REJECT_ICMP_CODE, UInt8(0))
-        case .reject(let rejection):
-            // The codes of "destination unreachable" (RFC 792, RFC 4443).
-            let (port, host): (UInt8, UInt8) = family == .ipv6 ? (4, 3) : (3, 1)
-            number(NFTA_REJECT_TYPE, NFT_REJECT_ICMP_UNREACH.rawValue)
-            writer.value(NFTA_REJECT_ICMP_CODE, rejection == .portUnreachable ? port : host)
+        case .reject(let kind): rejection(&writer, kind, family)
         case .masquerade, .notrack, .counter: break
         }
     }
@@ -137,6 +141,26 @@ extension FilterEncoder {
         case .sourcePort: NFT_CT_PROTO_SRC
         case .destinationPort: NFT_CT_PROTO_DST
         }
+    }
+
+    private static func rejection(
+        _ writer: inout NetlinkWriter, _ kind: FilterExpression.Rejection, _ family: FilterTable.Family
+    ) {
+        let type = kind == .tcpReset ? NFT_REJECT_TCP_RST : NFT_REJECT_ICMP_UNREACH
+        // The codes of "destination unreachable" (RFC 792, RFC 4443).
+        let (port, host): (UInt8, UInt8) = family == .ipv6 ? (4, 3) : (3, 1)
+        let code: UInt8 = kind == .tcpReset ? 0 : kind == .portUnreachable ? port : host
+        writer.value(NFTA_REJECT_TYPE, type.rawValue.bigEndian)
+        writer.value(NFTA_REJECT_ICMP_CODE, code)
+    }
+
+    /// The option has the kind 2, and two bytes of data after its kind and length (RFC 9293, section 3.2).
+    private static func segmentSize(_ writer: inout NetlinkWriter, from register: UInt32) {
+        writer.value(NFTA_EXTHDR_SREG, register.bigEndian)
+        writer.value(NFTA_EXTHDR_OP, NFT_EXTHDR_OP_TCPOPT.rawValue.bigEndian)
+        writer.value(NFTA_EXTHDR_TYPE, UInt8(2))
+        writer.value(NFTA_EXTHDR_OFFSET, UInt32(2).bigEndian)
+        writer.value(NFTA_EXTHDR_LEN, UInt32(2).bigEndian)
     }
 
     private static func translation(

@@ -41,6 +41,10 @@ enum FilterExpression: Sendable, Hashable {
     }
 
     case payload(PayloadBase, offset: UInt32, length: UInt32, into: UInt32)
+    /// Writes a register into the packet, and updates the checksum at `checksumOffset` of the same header.
+    case setPayload(PayloadBase, offset: UInt32, length: UInt32, from: UInt32, checksumOffset: UInt32? = nil)
+    /// Lowers the maximum segment size in a TCP packet's options. A smaller one stays.
+    case setSegmentSize(from: UInt32)
     case meta(MetaKey, into: UInt32)
     case conntrack(ConntrackKey, into: UInt32)
     /// The tuple of replies has the addresses after translation.
@@ -158,6 +162,14 @@ extension [FilterExpression] {
         transport(6) + [
             .payload(.transport, offset: 13, length: 1, into: 1), .bitwiseAnd(register: 1, mask: [0x12]),
             .compare(register: 1, equal: true, [0x02]),
+        ]
+    }
+
+    /// Lowers the maximum segment size that a SYN or its reply announces.
+    static func limitSegmentSize(to size: UInt16) -> Self {
+        transport(6) + [
+            .payload(.transport, offset: 13, length: 1, into: 1), .bitwiseAnd(register: 1, mask: [0x02]),
+            .compare(register: 1, equal: false, [0]), .immediate(register: 1, size.bytes), .setSegmentSize(from: 1),
         ]
     }
 

@@ -47,10 +47,11 @@ struct SegmentPolicy: PolicyRules {
     }
 
     var tables: [FilterTable] {
-        let check = AddressCheck(tenants: tenants, subnets: subnets)
-            .table(
-                named: Self.tableName, fromSandbox: .input(not: Segment.tunnel), toSandbox: .output(not: Segment.tunnel)
-            )
+        // The ingress router sends under the addresses of its clients: see `ClientAddressRules`.
+        let router = NodeNetworkConfiguration.overlayPort(IngressRules.sandboxID)
+        let check = AddressCheck(tenants: tenants, subnets: subnets).table(
+            named: Self.tableName, fromSandbox: .input(not: Segment.tunnel) + .input(not: router),
+            toSandbox: .output(not: Segment.tunnel))
         return [table(.ipv4)] + (subnets == nil ? [] : [table(.ipv6)]) + [check]
     }
 

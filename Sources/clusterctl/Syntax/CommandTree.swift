@@ -34,7 +34,7 @@ enum CommandTree {
         NodePromote.self, NodeDemote.self, NodeRemove.self, NodeAdd.self, NodeCloudInit.self, NodeReboot.self,
         NodeRejoinToken.self,
         NetworkCreate.self, NetworkList.self, NetworkInspect.self, NetworkRemove.self, NetworkTest.self,
-        NetworkExplain.self, NetworkDefault.self, NetworkPool.self,
+        NetworkExplain.self, NetworkDefault.self, NetworkPool.self, NetworkClientAddress.self,
         NetworkDenied.self, NetworkPolicy.self,
         SecretCreate.self, SecretList.self, SecretInspect.self, SecretUpdate.self, SecretRemove.self,
         ConfigCreate.self, ConfigList.self, ConfigInspect.self, ConfigUpdate.self, ConfigRemove.self,

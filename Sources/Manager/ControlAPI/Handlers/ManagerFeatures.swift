@@ -61,6 +61,7 @@ extension ServiceSpec: ManagerFeatureUser {
             (group != nil, CommandLevel.workloads, "groups of services"),
             (labels?[PortAddresses.localLabel] != nil, CommandLevel.workloads, "ports on 127.0.0.1"),
             (labels?[PortAddresses.label] != nil, CommandLevel.addresses, "ports on single addresses"),
+            (spreadsConnections, CommandLevel.clientAddresses, "the label \(Self.spreadLabel)"),
             (isOnHostNetwork, CommandLevel.workloads, "the network 'host' for services"),
             (hasNoNetwork, CommandLevel.noNetwork, "the network 'none' for services"),
             (taskTemplate.requestsDevices, CommandLevel.devices, "GPUs and other CDI devices for services"),

@@ -230,6 +230,9 @@ package struct ServiceValidation: Sendable {
                 "service needs ingress network, but no ingress network is present. Create one with 'clusterctl network "
                     + "create --ingress NAME', or publish ports in host mode")
         }
+        if let value = spec.labels?[ServiceSpec.spreadLabel], value != "true", value != "false" {
+            throw Self.invalid("the label \(ServiceSpec.spreadLabel) must be true or false, not '\(value.prefix(60))'")
+        }
         let addresses = PortAddresses(of: spec)
         if let mistake = addresses.mistake ?? addresses.mismatch(with: ports) { throw Refusal(.invalid, mistake) }
         guard !ports.isEmpty else { return }

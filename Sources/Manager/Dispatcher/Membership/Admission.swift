@@ -54,6 +54,7 @@ package struct Admission: Sendable {
                 id: clusterID, createdAt: now, spec: clusterSpec, dataPathPort: UInt32(dataPathPort),
                 defaultAddressPool: pool.ranges, subnetSize: pool.subnetSize)
             cluster.hasDefaultNetwork = true
+            cluster.keepsClientAddresses = true
             try transaction.put(cluster)
             var secrets = ClusterSecrets(
                 id: clusterID, createdAt: now, joinTokens: tokens,

@@ -61,7 +61,7 @@ final class AssignmentPlan: Sendable {
             endpoints: endpoints, after: former?.proxies)
         sites = SitePlan(snapshot, after: former?.sites)
         policyPlan = PolicyPlan(snapshot, after: former?.policyPlan)
-        let ports = Self.ingressPorts(of: publishing, replaced)
+        let ports = Self.ingressPorts(of: publishing, in: snapshot.all(Cluster.self).first, replaced)
         ingressPorts = ports == former?.ingressPorts ? former?.ingressPorts ?? ports : ports
     }
 
@@ -160,12 +160,17 @@ final class AssignmentPlan: Sendable {
         return snapshot.get(Secret.self, id)?.spec.data ?? snapshot.get(Config.self, id)?.spec.data
     }
 
-    private static func ingressPorts(of services: [Service], _ replaced: ReplacedServices) -> [PublishedPort] {
+    private static func ingressPorts(of services: [Service], in cluster: Cluster?, _ replaced: ReplacedServices)
+        -> [PublishedPort]
+    {
         var ports: [PublishedPort] = []
         for service in services {
             let addresses = PortAddresses(of: service.spec)
             for port in service.endpoint.ports ?? [] where (port.publishMode ?? .ingress) == .ingress {
-                if let port = Self.port(port, of: service.id, host: nil, addresses, replaced) { ports.append(port) }
+                guard var port = Self.port(port, of: service.id, host: nil, addresses, replaced) else { continue }
+                port.keepsClientAddress = cluster?.keepsClientAddresses
+                if service.spec.spreadsConnections { port.isSpread = true }
+                ports.append(port)
             }
         }
         return sorted(ports)

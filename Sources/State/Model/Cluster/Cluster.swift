@@ -19,6 +19,8 @@ public struct Cluster: SpecifiedObject {
     public var autopilot: AutopilotSettings?
     /// True if the services that an administrator deploys without a network join the default one. An extra field.
     public var hasDefaultNetwork: Bool?
+    /// True if published ports keep the addresses of their clients on every node. An extra field.
+    public var keepsClientAddresses: Bool?
     /// An extra field.
     public var specBase: ObjectVersion? = ObjectVersion()
     /// The trusted root certificates (PEM), under the key `TrustRoot`. Only in the API, never in the state.
@@ -54,6 +56,7 @@ public struct Cluster: SpecifiedObject {
         case networkPolicy = "NetworkPolicy"
         case autopilot = "Autopilot"
         case hasDefaultNetwork = "DefaultNetwork"
+        case keepsClientAddresses = "ClientAddress"
     }
 }
 

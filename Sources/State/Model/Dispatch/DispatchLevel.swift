@@ -56,6 +56,8 @@ public enum DispatchLevel {
     public static let nodeProbes = 3
     /// A manager takes `nodesLosingLargePackets`.
     public static let largeProbes = 3
+    /// An agent understands `PublishedPort.keepsClientAddress` and `PublishedPort.isSpread`.
+    public static let clientAddresses = 3
     /// `TaskData.load`, and recoveries without backups, which empty their volumes.
     public static let dumpLoads = 3
 }

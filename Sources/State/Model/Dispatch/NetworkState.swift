@@ -206,6 +206,10 @@ public struct PublishedPort: Codable, Sendable, Equatable {
     public var addresses: [IPv4Prefix]?
     /// See `VirtualService.expectsTask`.
     public var expectsTask: Bool?
+    /// True if tasks see the addresses of clients that come through an ingress router. Agents below `DispatchLevel.clientAddresses` ignore it.
+    public var keepsClientAddress: Bool?
+    /// True if local tasks are not preferred. Agents below `DispatchLevel.clientAddresses` ignore it.
+    public var isSpread: Bool?
 
     public init(
         serviceID: String, transport: TransportProtocol, port: UInt16, targetPort: UInt16, hostTaskID: String? = nil,

@@ -11,6 +11,7 @@ extension SettingTable {
         martlet.backup martlet.backup.exclude martlet.backup.pause martlet.stopped martlet.allow.mode
         martlet.job.timeout martlet.update.check martlet.traefik.redirect martlet.placement.rebalance
         martlet.image.window martlet.image.timezone martlet.alert.* martlet.sleep martlet.data.replicated
+        martlet.ports.spread
         """: .harmless,
         "martlet.backup.command martlet.backup.check martlet.backup.load": .init(.runsCommand),
         // It names the variables that a run may be given.

@@ -119,6 +119,8 @@ public enum CommandLevel {
     public static let learnedUsage = 16
     /// `StackSettings.grantedNetworks`.
     public static let networkGrants = 16
+    /// `Cluster.keepsClientAddresses`, and the label that spreads the connections to published ports.
+    public static let clientAddresses = 16
     /// The variables that a release has, the inputs of kept sources, the values that an override hides, and the variables of removed stacks.
     public static let variableUse = 16
     /// The level of managers that announce none.

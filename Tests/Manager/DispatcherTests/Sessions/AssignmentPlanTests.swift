@@ -114,6 +114,22 @@ import Testing
         #expect(assignment(cluster, "n1").networks.publishedPorts.map(\.port) == [8080])
     }
 
+    @Test func allNodesAreToldOfClientAddressesAndSpreadPorts() async throws {
+        let cluster = try await cluster()
+        try await cluster.change(Service.self, "web") {
+            $0.endpoint.ports = [PortConfig(targetPort: 80, publishedPort: 8080)]
+        }
+        let before = AssignmentPlan(cluster.snapshot)
+        let plain = try #require(before.assignment(of: "n2").networks.publishedPorts.first)
+        #expect(plain.keepsClientAddress == nil && plain.isSpread == nil)
+        try await cluster.change(Cluster.self, "cluster") { $0.keepsClientAddresses = true }
+        try await cluster.change(Service.self, "web") { $0.spec.labels = [ServiceSpec.spreadLabel: "true"] }
+        let after = AssignmentPlan(cluster.snapshot, after: before)
+        #expect(after.nodesWithOtherNetworks(than: before) == .all)
+        let port = try #require(after.assignment(of: "n2").networks.publishedPorts.first)
+        #expect(port.keepsClientAddress == true && port.isSpread == true)
+    }
+
     @Test func onlyMoreCapacityIsNoUrgentNews() async throws {
         let cluster = try await cluster()
         try await cluster.change(ClusterTask.self, "t2") { $0.status.state = .starting }
