@@ -24,6 +24,10 @@ import Testing
         #expect(AppArmor.isLoaded(name, in: profiles) == isLoaded)
     }
 
+    @Test func defaultProfileDeniesTheKernelCryptoAPI() {
+        #expect(AppArmor.profile.contains("\n  deny network alg,\n"))
+    }
+
     @Test(arguments: ["martlet-default", "crun//&martlet-default", "martlet-default//&crun", "martlet-default//&runc"])
     func processesOfAContainerMaySignalAndTraceEachOther(label: String) {
         #expect(AppArmor.profile.contains("  signal (send,receive) peer=\(label),\n"))

@@ -83,6 +83,9 @@ public struct AppArmor: Sendable, Equatable {
 
           deny mount,
 
+          # Seccomp blocks AF_ALG too, but cannot see the address family when a 32-bit program calls socketcall(2).
+          deny network alg,
+
           # What belongs to the whole machine is not written, even where a container may write to /proc and /sys.
           deny @{PROC}/{kcore,kmem,mem,sysrq-trigger} rwklx,
           deny @{PROC}/{acpi,asound,bus,fs,irq,scsi,tty}/** wklx,
