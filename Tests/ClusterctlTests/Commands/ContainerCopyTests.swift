@@ -41,6 +41,17 @@ import Testing
         #expect(try Files.list(directory.path) == ["circle", "dangling", "former", "link", "missing"])
     }
 
+    @Test func copyingTheContentOfADirectoryKeepsTheModeOfTheLocalTarget() async throws {
+        let container = try StandInFiles()
+        let directory = try TemporaryDirectory("copy")
+        #expect(chmod(directory.path, 0o751) == 0)
+        let copied = await container.run("cp", "web.1:/srv/.", directory.path)
+        #expect(copied.status == 0, "\(copied)")
+        #expect(try Files.readText(directory.file("real")) == "new")
+        var status = stat()
+        #expect(lstat(directory.path, &status) == 0 && status.st_mode & 0o7777 == 0o751)
+    }
+
     /// Neither a log that is written to, nor a folder that gets files, could be copied or be built from.
     @Test func whatChangesMeanwhileIsCopied() async throws {
         let directory = try TemporaryDirectory("copy")

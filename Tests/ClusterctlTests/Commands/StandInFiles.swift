@@ -36,9 +36,10 @@ final class StandInFiles: Sendable {
             }
             // The mode is Go's: a link, or a file.
             let status = path == "/link" ? #"{"mode":134218239,"linkTarget":"/srv/real"}"# : #"{"mode":420}"#
+            let members: [String] = path == "/srv/." ? ["--mode=700", "--no-recursion", ".", "./real"] : ["real"]
             return HTTPResponse(
                 headers: ["X-Docker-Container-Path-Stat": Data(status.utf8).base64EncodedString()],
-                body: request.method == .head ? .empty : TarProcess.pack(["-C", folder, "real"]))
+                body: request.method == .head ? .empty : TarProcess.pack(["-C", folder] + members))
         }
         self.uploads = uploads
         self.directory = directory

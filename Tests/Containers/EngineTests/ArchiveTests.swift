@@ -121,6 +121,7 @@ struct ArchiveTests {
         let id = try await site.node.run(specification)
         try await eventually { try await !site.node.output(id).isEmpty }
         var tar = TarBuilder()
+        tar.add("./", type: "5", mode: 0o700, owner: 7)
         tar.add("new/", type: "5", mode: 0o750, owner: 7)
         tar.add("new/file", content: Array("text".utf8), mode: 0o640, owner: 7)
         for path in ["/vol", "/link"] {
@@ -135,6 +136,8 @@ struct ArchiveTests {
         var status = stat()
         #expect(lstat(site.node.engine.volumes.local.data("named") + "/new/file", &status) == 0)
         #expect(status.st_uid == 7 && status.st_mode & 0o7777 == 0o640)
+        #expect(lstat(site.node.engine.volumes.local.data("named"), &status) == 0)
+        #expect(status.st_uid == 0 && status.st_mode & 0o7777 != 0o700, "the target keeps its owner and mode")
 
         for (path, query, message) in [
             ("/nope", "", "Could not find the file"), ("/etc/passwd", "", "extraction point is not a directory"),

@@ -52,10 +52,8 @@ final class ContainerExtractor {
     private func place(_ entry: ArchiveEntry, _ reader: inout ArchiveReader) throws {
         let relative = try ArchivePath(entry.path).components
         let components = prefix + relative
-        guard let name = relative.last else {
-            if entry.kind == .directory { try placeDirectory(entry, nil, components) }
-            return
-        }
+        // The member `.` is the target directory, which keeps its owner and mode, as in Docker.
+        guard let name = relative.last else { return }
         try enter(components.dropLast())
         if keepsKinds { try checkKind(entry, name) }
         if entry.kind == .directory { return try placeDirectory(entry, name, components) }
@@ -100,18 +98,13 @@ final class ContainerExtractor {
         parentComponents = Array(components)
     }
 
-    private func placeDirectory(_ entry: ArchiveEntry, _ name: [CChar]?, _ components: [[CChar]]) throws {
-        let directory: Descriptor
-        if let name {
-            var status = stat()
-            if fstatat(parent.rawValue, name, &status, AT_SYMLINK_NOFOLLOW) == 0, status.st_mode & S_IFMT != S_IFDIR {
-                try refuseMountPoint(name)
-                try checked(unlinkat(parent.rawValue, name, 0), "unlinkat", text(name))
-            }
-            directory = try makeDirectory(name, in: parent.rawValue)
-        } else {
-            directory = try root.open(components[...], flags: O_RDONLY | O_DIRECTORY)
+    private func placeDirectory(_ entry: ArchiveEntry, _ name: [CChar], _ components: [[CChar]]) throws {
+        var status = stat()
+        if fstatat(parent.rawValue, name, &status, AT_SYMLINK_NOFOLLOW) == 0, status.st_mode & S_IFMT != S_IFDIR {
+            try refuseMountPoint(name)
+            try checked(unlinkat(parent.rawValue, name, 0), "unlinkat", text(name))
         }
+        let directory = try makeDirectory(name, in: parent.rawValue)
         try writer.describe(directory.rawValue, entry)
         directoryTimes.append((components, entry.modified))
     }

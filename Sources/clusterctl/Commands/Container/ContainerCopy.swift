@@ -55,7 +55,9 @@ enum ContainerCopy: Command {
         let owners = arguments.flag("archive") ? "--same-owner" : "--no-same-owner"
         let name = CopyName(of: source.path)
         if Files.isDirectory(target) {
-            return try await TarProcess.unpack(response.body, [owners, "-C", target])
+            // The member `./` would give the target the owner and mode of the source.
+            let members: [String] = name.isContent ? ["--strip-components=1"] : []
+            return try await TarProcess.unpack(response.body, [owners, "-C", target] + members)
         }
         if name.isContent {
             try Files.createDirectories(target)
