@@ -1,4 +1,5 @@
 import DNS
+import Engine
 import Foundation
 import Images
 import Overlay
@@ -30,6 +31,20 @@ import Testing
         let own = try DaemonConfiguration(arguments: ["--cdi-spec-dir", "/a", "--cdi-spec-dir=/b"])
         #expect(own.deviceDirectories == ["/a", "/b"])
         #expect(try DaemonConfiguration(arguments: ["--cdi-spec-dir", "off"]).deviceDirectories == [])
+    }
+
+    @Test func lastDefaultUlimitOfEachNameApplies() throws {
+        let flags = ["nofile=10:20", "core=-1", "NOFILE=4096"].map { "--default-ulimit=\($0)" }
+        let expected: [ResourceLimit] = [
+            .init(name: "core", soft: -1, hard: -1), .init(name: "nofile", soft: 4_096, hard: 4_096),
+        ]
+        #expect(try DaemonConfiguration(arguments: flags).defaultLimits == expected)
+    }
+
+    @Test(arguments: [
+        "", "nofile", "nofile=", "nofile=1:", "nofile=1:2:3", "nofile=2:1", "nofile=-1", "core=-2", "wings=1", "=1",
+    ]) func invalidDefaultUlimitIsRefused(value: String) {
+        #expect(throws: ConfigurationError.self) { try DaemonConfiguration(arguments: ["--default-ulimit", value]) }
     }
 
     @Test func namesAreServedAsConsulServesThem() throws {

@@ -60,9 +60,7 @@ extension ContainerSpecification {
         reservedMemory = task.spec.resources?.reservations?.memoryBytes
         priority = task.labels?["martlet.priority"].flatMap { Int($0) }
         resourceLimits = (spec.ulimits ?? []).map { ResourceLimit(name: $0.name, soft: $0.soft, hard: $0.hard) }
-        if task.followsCompose, !resourceLimits.contains(where: { $0.name.lowercased() == "nofile" }) {
-            resourceLimits.append(.mostOpenFiles)
-        }
+        raisesOpenFileLimit = true
         sysctls = spec.sysctls ?? [:]
         addedCapabilities = spec.capabilityAdd ?? []
         droppedCapabilities = spec.capabilityDrop ?? []

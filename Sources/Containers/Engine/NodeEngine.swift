@@ -22,6 +22,8 @@ public struct NodeEngine: Sendable {
         public var requiresUserNamespace = false
         /// How the process is started that serves published ports on IPv6; nil for none.
         public var relay: RelayLaunch?
+        /// The ulimits of new containers that do not set them, with lowercase names.
+        public var defaultLimits: [ResourceLimit] = []
         public var conmon = "conmon"
         /// The paths of the daemon's own sockets, which containers may mount.
         public var apiSockets: [String] = []
@@ -96,6 +98,7 @@ public struct NodeEngine: Sendable {
         configuration.reserve?.apply(to: configuration.cgroupParent)
         engine.requiresUserNamespace = configuration.requiresUserNamespace
         engine.volumeDrivers = configuration.volumeDrivers
+        engine.defaultLimits = configuration.defaultLimits
         engine.conmon = configuration.conmon
         engine.apiSockets = configuration.apiSockets
         engine.deviceDirectories = configuration.deviceDirectories

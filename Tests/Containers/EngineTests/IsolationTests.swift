@@ -73,6 +73,22 @@ struct IsolationTests {
         }
     }
 
+    @Test func ownLimitsOverrideTheNodesDefaultsWhichOverrideThoseOfTasks() async throws {
+        try await withNode { node in
+            let most = "\(ResourceLimits.all(besides: []).first?.hard ?? 0)"
+            let raised = try await output(node, "ulimit -Sn; ulimit -Hn") { $0.raisesOpenFileLimit = true }
+            #expect(raised == [most, most])
+            var task = node.specification("true")
+            task.raisesOpenFileLimit = true
+            let defaults: [ResourceLimit] = [
+                .init(name: "nofile", soft: 10, hard: 20), .init(name: "core", soft: 0, hard: 0),
+            ]
+            #expect(ResourceLimits.of(new: task, defaults: defaults) == defaults)
+            task.resourceLimits = [ResourceLimit(name: "NOFILE", soft: 80, hard: 90)]
+            #expect(ResourceLimits.of(new: task, defaults: defaults) == task.resourceLimits + [defaults[1]])
+        }
+    }
+
     /// docs/scenarios.md, Containers and exec: `run -w /proc/self/fd/7`.
     @Test func noDescriptorOfTheHostIsInAContainer() async throws {
         try await withNode { node in

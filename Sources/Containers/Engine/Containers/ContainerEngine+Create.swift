@@ -58,6 +58,7 @@ extension ContainerEngine {
             let exposed = (image.configuration.execution?.exposedPorts ?? [:]).keys
             specification.network.place?.exposedPorts = exposed.flatMap { (try? ContainerPort.list($0)) ?? [] }.sorted()
         }
+        specification.resourceLimits = ResourceLimits.of(new: specification, defaults: configuration.defaultLimits)
         specification.labels.merge(image.configuration.execution?.labels ?? [:]) { own, _ in own }
         var record = ContainerRecord(
             specification: specification, image: image.id,

@@ -17,6 +17,8 @@ public actor ContainerEngine {
         public var runtime: String?
         /// Whether containers get a user namespace unless they opt out.
         public var requiresUserNamespace = false
+        /// The ulimits of new containers that do not set them, with lowercase names.
+        public var defaultLimits: [ResourceLimit] = []
         public var conmon = "conmon"
         /// The paths of the daemon's own sockets, which containers may mount.
         public var apiSockets: [String] = []

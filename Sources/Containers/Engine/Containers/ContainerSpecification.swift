@@ -54,6 +54,8 @@ public struct ContainerSpecification: Codable, Sendable {
     public var priority: Int?
     /// By their names in setrlimit(2), without `RLIMIT_`.
     public var resourceLimits: [ResourceLimit] = []
+    /// True raises the soft limit of open files to the hard one, unless `resourceLimits` or the node's defaults set that limit.
+    public var raisesOpenFileLimit: Bool?
     public var sysctls: [String: String] = [:]
     public var addedCapabilities: [String] = []
     public var droppedCapabilities: [String] = []

@@ -1,8 +1,20 @@
+import DockerAPI
 import Glibc
+import Platform
 
 /// The limits of setrlimit(2) for a container's processes.
 enum ResourceLimits {
     typealias Limit = RuntimeConfiguration.Process.Limit
+
+    /// The limits to store with a new container: its own, then the node's defaults. Later defaults do not change a stored container.
+    static func of(new specification: ContainerSpecification, defaults: [ResourceLimit]) -> [ResourceLimit] {
+        var result: [ResourceLimit] = specification.resourceLimits
+        for limit in defaults + (specification.raisesOpenFileLimit == true ? [mostOpenFiles] : [])
+        where !result.contains(where: { $0.name.lowercased() == limit.name }) {
+            result.append(limit)
+        }
+        return result
+    }
 
     /// The limits that were asked for, and the usual ones.
     static func all(besides asked: [ResourceLimit]) -> [Limit] {
@@ -25,16 +37,33 @@ enum ResourceLimits {
         return .init(type: "RLIMIT_NOFILE", soft: min(1_024, hard), hard: hard)
     }
 
-    fileprivate static let ownOpenFiles: UInt64 = {
+    /// A soft limit of open files that is as high as the usual hard one, as under Docker 28.
+    private static var mostOpenFiles: ResourceLimit {
+        let most = Int64(openFiles(own: ownOpenFiles).hard)
+        return ResourceLimit(name: "nofile", soft: most, hard: most)
+    }
+
+    private static let ownOpenFiles: UInt64 = {
         var own = rlimit()
         return getrlimit(__rlimit_resource_t(RLIMIT_NOFILE.rawValue), &own) == 0 ? UInt64(own.rlim_max) : .max
     }()
 }
 
 extension ResourceLimit {
-    /// A soft limit of open files that is as high as the usual hard one, as under Docker 28.
-    public static var mostOpenFiles: ResourceLimit {
-        let most = Int64(ResourceLimits.openFiles(own: ResourceLimits.ownOpenFiles).hard)
-        return ResourceLimit(name: "nofile", soft: most, hard: most)
+    /// Parses a default limit of this node, `NAME=SOFT[:HARD]`. The name becomes lowercase.
+    ///
+    /// - Throws: `EngineError` for other text, and for a limit with which no container could start.
+    public init(parsingDefault text: String) throws(EngineError) {
+        let (name, value) = text.cut(byte: "=")
+        let numbers: [Int64?] = (value ?? "").split(byte: ":", omittingEmptySubsequences: false).map { Int64($0) }
+        guard (1...2).contains(numbers.count), let soft = numbers[0], let hard = numbers[numbers.count - 1],
+            min(soft, hard) >= -1
+        else { throw EngineError(.invalid, "expected NAME=SOFT[:HARD], such as nofile=1024:4096") }
+        self.init(name: name.lowercased(), soft: soft, hard: hard)
+        do { try UlimitNames.check(self.name, soft: soft, hard: hard) } catch { throw EngineError(error) }
+        let maximum = (try? Files.readText("/proc/sys/fs/nr_open", limit: 64)).flatMap { UInt64($0.trimmed) }
+        if self.name == "nofile", let maximum, UInt64(bitPattern: hard) > maximum {
+            throw EngineError(.invalid, "the kernel allows \(maximum) open files. Use less, or raise fs.nr_open")
+        }
     }
 }

@@ -1,3 +1,4 @@
+import Engine
 import FoundationEssentials
 import Images
 import Model
@@ -193,6 +194,16 @@ extension DaemonConfiguration {
                 "OCI runtime that runs containers, such as runc, crun or runsc (default crun where it is installed and works, otherwise runc)"
         ) {
             $0.runtime = $1
+        },
+        Flag(
+            name: "default-ulimit", value: "NAME=SOFT[:HARD]",
+            help:
+                "Resource limit for new containers and tasks that do not set it, such as nofile=65536. May be repeated (default nofile=524288 for tasks, nofile=1024:524288 for other containers)"
+        ) { configuration, value in
+            do {
+                let limit = try ResourceLimit(parsingDefault: value)
+                configuration.defaultLimits = configuration.defaultLimits.filter { $0.name != limit.name } + [limit]
+            } catch { throw ConfigurationError("--default-ulimit \(value): \(error)") }
         },
         Flag(
             name: "userns", value: "auto|host",

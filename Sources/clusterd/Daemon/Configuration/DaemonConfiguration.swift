@@ -1,4 +1,5 @@
 public import DNS
+import Engine
 public import Images
 public import Model
 public import Platform
@@ -71,6 +72,8 @@ public struct DaemonConfiguration: Sendable {
     public var sharedPaths: [String] = []
     /// `runc`, `crun`, `runsc` or a path; nil takes the quickest that works.
     public var runtime: String?
+    /// The ulimits of new containers that do not set them.
+    var defaultLimits: [ResourceLimit] = []
     /// Whether containers get a user namespace unless an administrator opts out.
     public var requiresUserNamespace = false
     /// Whether published ports answer on IPv6 as well.

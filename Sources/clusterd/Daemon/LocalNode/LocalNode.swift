@@ -57,6 +57,7 @@ actor LocalNode {
             engineID: try EngineID.of(configuration.dataDirectory), dataDirectory: configuration.dataDirectory,
             runDirectory: configuration.runDirectory)
         settings.runtime = configuration.runtime
+        settings.defaultLimits = configuration.defaultLimits
         settings.apiSockets = configuration.apiSockets
         settings.registries = configuration.registries
         if let directories = configuration.deviceDirectories { settings.deviceDirectories = directories }
