@@ -128,7 +128,7 @@ let sources: [[Target]] = [
                 "Images", "Overlay", "DNS", "Access", "Model", "DockerAPI", "HTTP", "Channels", "Curl", "YAML",
                 "Platform", "CLinux",
             ]),
-        module("Images", on: ["DockerAPI", "Curl", "Platform", "CLinux", "CArchive", "CCurl"]),
+        module("Images", on: ["DockerAPI", "Curl", "Platform", "CLinux", "CArchive", "CCurl", "CZstd"]),
         module("Dockerfile", on: ["DockerAPI", "Platform"]),
         module("LogStore", on: ["Model", "DockerAPI", "Platform", "CLinux", "CZstd", "CPCRE2"])),
     // HAProxy and ACME.

@@ -14,13 +14,18 @@ enum LayerCompression {
         self =
             if start.starts(with: [0x1F, 0x8B]) {
                 .gzip
-            } else if start.starts(with: [0x28, 0xB5, 0x2F, 0xFD]) {
+            } else if start.starts(with: [0x28, 0xB5, 0x2F, 0xFD]) || Self.isSkippableFrame(start) {
                 .zstd
             } else if start.starts(with: Array("BZh".utf8)) || start.starts(with: [0xFD, 0x37, 0x7A, 0x58, 0x5A]) {
                 .other
             } else {
                 .none
             }
+    }
+
+    /// A zstd file may begin with metadata (RFC 8878, 3.1.2).
+    private static func isSkippableFrame(_ start: [UInt8]) -> Bool {
+        start.dropFirst().starts(with: [0x2A, 0x4D, 0x18]) && start[0] & 0xF0 == 0x50
     }
 
     var mediaType: String {

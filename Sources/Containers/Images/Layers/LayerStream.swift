@@ -4,6 +4,8 @@ import Platform
 /// A layer's bytes as they are unpacked: decompresses the blob, bounds its size and takes the digest of what comes out.
 final class LayerStream: ArchiveSource {
     private let handle: OpaquePointer
+    /// Decompresses the blob instead of `handle` if it is zstd.
+    private var zstd: ZstdFile?
     private let subject: String
     private let limit: Int64
     private var hasher: Digest.SHA256Hasher? = Digest.SHA256Hasher()
@@ -17,6 +19,10 @@ final class LayerStream: ArchiveSource {
         self.subject = subject
         self.limit = limit
         super.init()
+        if case .zstd = try LayerCompression(of: path) {
+            zstd = try ZstdFile(path: path, subject: subject)
+            return
+        }
         ArchiveReader.supportCompression(handle)
         archive_read_support_format_raw(handle)
         archive_read_support_format_empty(handle)
@@ -35,22 +41,33 @@ final class LayerStream: ArchiveSource {
 
     override func next(_ buffer: UnsafeMutablePointer<UnsafeRawPointer?>) -> Int {
         guard error == nil else { return -1 }
-        if isEmpty { return 0 }
+        do {
+            guard let bytes = try decompress() else { return 0 }
+            byteCount += Int64(bytes.count)
+            guard byteCount <= limit else {
+                throw ImageError(.tooLarge, "\(subject) unpacks to more than \(limit) bytes")
+            }
+            hasher?.update(bytes)
+            buffer.pointee = bytes.baseAddress
+            return bytes.count
+        } catch {
+            return fail(error)
+        }
+    }
+
+    /// The next decompressed bytes; nil at the end.
+    private func decompress() throws -> UnsafeRawBufferPointer? {
+        if let zstd { return try zstd.next() }
+        if isEmpty { return nil }
         var bytes: UnsafeRawPointer?
         var count = 0
         var offset: la_int64_t = 0
         let status = archive_read_data_block(handle, &bytes, &count, &offset)
-        if status == ARCHIVE_EOF { return 0 }
+        if status == ARCHIVE_EOF { return nil }
         guard status == ARCHIVE_OK || status == ARCHIVE_WARN, let bytes else {
-            return fail(ArchiveReader.failure(handle, subject))
+            throw ArchiveReader.failure(handle, subject)
         }
-        byteCount += Int64(count)
-        guard byteCount <= limit else {
-            return fail(ImageError(.tooLarge, "\(subject) unpacks to more than \(limit) bytes"))
-        }
-        hasher?.update(UnsafeRawBufferPointer(start: bytes, count: count))
-        buffer.pointee = bytes
-        return count
+        return UnsafeRawBufferPointer(start: bytes, count: count)
     }
 
     /// The next bytes of the layer, valid until the next call; nil at the end.
