@@ -16,6 +16,8 @@ public struct Image: Sendable {
     public let repoDigests: [String]
     /// The digest of its manifest, and those of `repoDigests`. A service names the image by one of them.
     public internal(set) var manifests: Set<ContentDigest> = []
+    /// The nested indexes that lead from `repoDigests` to its manifest; nil if there are none.
+    public internal(set) var nestedLists: [ContentDigest]?
     public internal(set) var provenance = ImageProvenance()
 
     /// Names of its unpacked layers, each together with all below it, lowest first. Images that share one share its files.

@@ -309,6 +309,7 @@ package final class ClusterImages: Sendable {
             digest: try await engine.images.manifest(of: image.id.description).digest.description,
             origins: image.repoDigests, id: image.id.description, names: names, size: image.size,
             storedAt: image.loadedAt)
+        held.nestedLists = image.nestedLists?.map(\.description)
         held.taggedAt = names.isEmpty ? nil : provenance.taggedAt.filter { names.contains($0.key) }
         held.serviceNames = provenance.serviceNames.isEmpty ? nil : provenance.serviceNames
         held.isCopy = provenance.isCopy ? true : nil

@@ -20,6 +20,9 @@ public struct ContentDescriptor: Codable, Sendable, Hashable {
     public var platform: Platform?
     public var annotations: [String: String]?
 
+    /// Whether it names a list of manifests.
+    var isList: Bool { mediaType == MediaType.index || mediaType == MediaType.dockerManifestList }
+
     public init(mediaType: String?, digest: ContentDigest, size: Int64) {
         self.mediaType = mediaType
         self.digest = digest

@@ -55,7 +55,7 @@ extension ImageArchive {
             throw ImageError(.invalid, "the archive has too many lists in each other")
         }
         let name = Self.blob(descriptor.digest)
-        guard [MediaType.index, MediaType.dockerManifestList].contains(descriptor.mediaType) else {
+        guard descriptor.isList else {
             let manifest = try StoredManifest(try bytes(name))
             guard manifest.digest == descriptor.digest else {
                 throw ImageError(.corrupt, "the archive's \(name) has the digest \(manifest.digest)")

@@ -64,10 +64,11 @@ extension Registries {
     public func variants(of reference: ImageReference, for architectures: [String], _ credentials: RegistryCredentials?)
         async throws -> [String]?
     {
-        let found = try await source(of: reference, credentials).manifest(reference)
-        return try ManifestList(found, name: reference.description).map { list in
-            architectures.compactMap { list.manifest(for: .init(architecture: $0, os: "linux"))?.digest.description }
-        }
+        let source = try source(of: reference, credentials)
+        let platforms: [ImagePlatform] = architectures.map { ImagePlatform(architecture: $0, os: "linux") }
+        let list = try await ManifestList(try await source.manifest(reference), name: reference.description)?
+            .flattened(for: platforms, name: reference) { try await source.manifest($0) }
+        return list.map { list in platforms.compactMap { list.manifest(for: $0)?.digest.description } }
     }
 
     /// When an image was built, according to its configuration; nil if that does not say.
@@ -87,7 +88,8 @@ extension Registries {
         var platforms: [ImagePlatform] = []
         var type = found.mediaType?.split(byte: ";").first.map(String.init) ?? MediaType.manifest
         if let list = try ManifestList(found, name: reference.description) {
-            platforms = list.manifests.compactMap(\.platform).filter { $0.os != "unknown" }
+            let flat = try await list.flattened(for: [], name: reference) { try await source.manifest($0) }
+            platforms = flat.manifests.compactMap(\.platform).filter { $0.os != "unknown" }
             if type != MediaType.dockerManifestList { type = MediaType.index }
         } else {
             let manifest = try StoredManifest(found.bytes)

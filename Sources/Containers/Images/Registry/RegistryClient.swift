@@ -13,6 +13,9 @@ actor RegistryClient {
     struct Scope: Hashable, Sendable {
         var resources: [String]
 
+        /// Whether it only pulls from repositories.
+        var isPull: Bool { !resources.isEmpty && resources.allSatisfy { $0.hasSuffix(":pull") } }
+
         static let none = Scope(resources: [])
         static let catalog = Scope(resources: ["registry:catalog:*"])
 
@@ -36,6 +39,8 @@ actor RegistryClient {
     /// The one of the registry's addresses that answers.
     private(set) var server: WebAddress?
     private var connections: [String: TransferSettings] = [:]
+    /// Clients without credentials for the registries that this one redirects to, by origin.
+    private var redirectTargets: [WebAddress: RegistryClient] = [:]
     private var hasAnswered = false
     var challenge: AuthenticationChallenge?
     var tokens: [Scope: RegistryToken] = [:]
@@ -44,9 +49,10 @@ actor RegistryClient {
 
     init(
         _ endpoint: RegistryEndpoint, _ credentials: RegistryCredentials?, _ settings: RegistrySettings,
-        transfers: TransferPool, time: any TimeSource, retryTime: Duration?,
+        transfers: TransferPool, time: any TimeSource, retryTime: Duration?, server: WebAddress? = nil,
         notice: @escaping @Sendable (String) -> Void
     ) {
+        self.server = server
         self.endpoint = endpoint
         self.credentials = credentials
         self.settings = settings
@@ -79,6 +85,46 @@ actor RegistryClient {
     /// - Throws: `ImageError` that names the registry where no answer came.
     func send(_ request: TransferRequest, scope: Scope) async throws -> TransferResponse {
         let server = try await findServer()
+        let response = try await sendAuthorized(request, scope: scope, to: server)
+        guard response.status == 401, scope.isPull, !response.address.hasOrigin(of: server) else { return response }
+        return try await pullAnonymously(request, scope: scope, refusedBy: response)
+    }
+
+    /// Repeats a request at the registry that it was redirected to, with an anonymous token. The user's credentials are only for the
+    /// registry in the image's name.
+    private func pullAnonymously(
+        _ request: TransferRequest, scope: Scope, refusedBy refusal: TransferResponse
+    ) async throws -> TransferResponse {
+        let challenges = AuthenticationChallenge.all(in: refusal.all("www-authenticate"))
+        guard let bearer = challenges.first(where: { $0.scheme == "bearer" }),
+            let origin = refusal.address.resolving("/")
+        else { return refusal }
+        let target: RegistryClient =
+            redirectTargets[origin]
+            ?? RegistryClient(
+                RegistryEndpoint(domain: origin.authority, isMirror: false, address: origin), nil, settings,
+                transfers: transfers, time: time, retryTime: retryTime, server: origin, notice: notice)
+        redirectTargets[origin] = target
+        var request = request
+        request.address = refusal.address
+        // The repository may have another name there.
+        let scope = bearer.parameters["scope"].map { Scope(resources: $0.split(byte: " ").map(String.init)) } ?? scope
+        do {
+            let response = try await target.sendAuthorized(request, scope: scope, to: origin)
+            guard response.status == 401 || response.status == 403 else { return response }
+        } catch let error as ImageError where error.code == .denied {
+            // Its advice to log in there would not help with this name.
+        }
+        throw ImageError(
+            .denied,
+            "\(endpoint.name) redirects to \(origin.authority), where the image does not exist or is private. Credentials "
+                + "do not follow redirects: pull a private image by its name at \(origin.authority)")
+    }
+
+    /// Sends a request, and again with credentials or a token if `server` asks for them.
+    private func sendAuthorized(
+        _ request: TransferRequest, scope: Scope, to server: WebAddress
+    ) async throws -> TransferResponse {
         var isRenewed = false
         while true {
             let authorization = try await authorization(for: scope)

@@ -15,6 +15,8 @@ struct ImageRecord: Codable, Sendable {
     var manifest: ContentDigest?
     /// Where it came from, with the manifest there: whole names such as `docker.io/library/nginx@sha256:...`.
     var origins: [String]?
+    /// The lists of manifests between those of `origins` and its own manifest. Other nodes need them to pull it from here.
+    var nestedLists: [ContentDigest]?
     var provenance: ImageProvenance?
 
     /// The digest of its manifest, and those by which registries know it.
@@ -22,7 +24,7 @@ struct ImageRecord: Codable, Sendable {
         let lists = (origins ?? []).compactMap { name in
             name.utf8.lastIndex(of: UInt8(ascii: "@")).flatMap { ContentDigest(String(name[$0...].dropFirst())) }
         }
-        return Set((manifest.map { [$0] } ?? []) + lists)
+        return Set((manifest.map { [$0] } ?? []) + lists + (nestedLists ?? []))
     }
 
     /// All blobs that it needs, and the lists of manifests by which registries know it.
@@ -30,6 +32,7 @@ struct ImageRecord: Codable, Sendable {
 
     /// Whether this is the digest of a manifest of the image, here or where it came from.
     func hasManifest(_ digest: ContentDigest) -> Bool {
-        manifest == digest || (origins ?? []).contains { $0.hasSuffix("@\(digest)") }
+        manifest == digest || nestedLists?.contains(digest) == true
+            || (origins ?? []).contains { $0.hasSuffix("@\(digest)") }
     }
 }

@@ -8,8 +8,10 @@ extension ImageStore {
     /// Call it within `receiving`, which the content came in by.
     /// - Parameter repository: the place it came from, remembered for `Image.repoDigests`; with the digest of the
     ///   list of manifests that the image was chosen from, if there was one.
+    /// - Parameter nestedLists: the lists in `content` that lead from that list to the manifest.
     public func adopt(
-        manifest digest: ContentDigest, as references: [ImageReference], from repository: ImageReference?
+        manifest digest: ContentDigest, as references: [ImageReference], from repository: ImageReference?,
+        through nestedLists: [ContentDigest] = []
     ) async throws -> Image {
         try await receiving {
             let content = content
@@ -17,7 +19,8 @@ extension ImageStore {
                 try StoredManifest(try content.read(digest, limit: StoredManifest.byteLimit))
             }
             let parts = Parts(
-                configuration: manifest.config.digest, layers: manifest.layers.map(\.digest), manifest: digest)
+                configuration: manifest.config.digest, layers: manifest.layers.map(\.digest), manifest: digest,
+                nestedLists: nestedLists)
             return try await store(parts, as: references, from: repository)
         }
     }
@@ -53,6 +56,7 @@ extension ImageStore {
         var layers: [ContentDigest]
         /// Nil: it came without one.
         var manifest: ContentDigest?
+        var nestedLists: [ContentDigest] = []
     }
 
     /// Unpacks an image's layers and gives it its names. Within `receiving`.
@@ -76,6 +80,8 @@ extension ImageStore {
             record.size += try await unpack(number, of: chain, from: blob, image: id)
         }
         record.manifest = parts.manifest
+        let nestedLists = Set(parts.nestedLists + (index.images[id]?.nestedLists ?? []))
+        record.nestedLists = nestedLists.isEmpty ? nil : nestedLists.sorted()
         if parts.manifest == nil, let former = index.images[id], try await isFromRegistry(former) {
             // The archive's layers are compressed in another way: the image stays what its registry calls it.
             (record.blobs, record.manifest) = (former.blobs, former.manifest)

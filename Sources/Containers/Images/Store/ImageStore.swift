@@ -114,7 +114,8 @@ public actor ImageStore {
             id: record.id, configuration: configuration, layers: record.layers, size: record.size,
             loadedAt: record.loadedAt, tags: tags.compactMap { try? ImageReference($0).description }.sorted(),
             repoDigests: (record.origins ?? []).compactMap { try? ImageReference($0).description }.sorted(),
-            manifests: record.manifests, provenance: record.provenance ?? ImageProvenance())
+            manifests: record.manifests, nestedLists: record.nestedLists,
+            provenance: record.provenance ?? ImageProvenance())
     }
 
     /// Changes the list of images, one change after the other. The changed list counts as soon as it is durable. Readers do not wait for

@@ -201,6 +201,7 @@ package struct ImageDirectory {
 extension HeldImage {
     /// Its own, those by which registries know it, and those of the manifests that it lists.
     fileprivate var digests: Set<String> {
-        Set([digest] + (origins ?? []).compactMap { PinnedImage($0).digest } + (manifests ?? []))
+        let lists: [String] = (origins ?? []).compactMap { PinnedImage($0).digest } + (nestedLists ?? [])
+        return Set([digest] + lists + (manifests ?? []))
     }
 }

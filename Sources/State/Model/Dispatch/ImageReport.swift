@@ -16,6 +16,8 @@ public struct HeldImage: Codable, Sendable, Equatable {
     public var storedAt: Timestamp
     /// Nil: the node has no more of it than it runs. Otherwise it keeps all of it for the cluster's registry, with these other manifests.
     public var manifests: [String]?
+    /// The digests of the nested indexes that lead from `origins` to its manifest. Earlier versions do not pull such images.
+    public var nestedLists: [String]?
     /// When it got each of `names`. Earlier versions do not record it.
     public var taggedAt: [String: Timestamp]?
     /// The names under which services run it, where a user gave them on some node.

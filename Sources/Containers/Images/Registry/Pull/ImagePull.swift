@@ -32,7 +32,7 @@ public struct ImagePull: Sendable {
     /// - Throws: `ImageError`, or `CancellationError`; the image has no name then.
     public func run(progress: @escaping @Sendable (PullEvent) -> Void = { _ in }) async throws -> Image {
         try await store.receiving {
-            let (digest, manifest) = try await findManifest()
+            let (digest, nestedLists, manifest) = try await findManifest()
             progress(.found(digest))
             let configuration = try await fetchConfiguration(manifest)
             let content = store.content
@@ -46,20 +46,26 @@ public struct ImagePull: Sendable {
             try await fetchLayers(manifest, configuration, besides: here, progress)
             // As Docker has it: a name with a digest says which image is meant, and moves no tag.
             let names = reference.digest == nil ? [reference] : []
-            return try await store.adopt(manifest: manifest.digest, as: names, from: reference.with(digest: digest))
+            return try await store.adopt(
+                manifest: manifest.digest, as: names, from: reference.with(digest: digest), through: nestedLists)
         }
     }
 
     // MARK: Manifest and configuration
 
-    /// The manifest for the platform, and the digest that the reference itself has.
-    private func findManifest() async throws -> (ContentDigest, StoredManifest) {
+    /// The digest that the reference itself has, the nested lists that lead from there to the platform's manifest, and that manifest.
+    private func findManifest() async throws -> (ContentDigest, [ContentDigest], StoredManifest) {
         let current = try await currentManifest()
         let found = if let current { current } else { try await fetch(reference) }
-        guard let list = try ManifestList(found, name: reference.description) else {
-            return (found.digest, try manifest(found))
+        guard let outer = try ManifestList(found, name: reference.description) else {
+            return (found.digest, [], try manifest(found))
+        }
+        let fetchPart = { (part: ImageReference) async throws -> FetchedManifest in
+            if current != nil, let digest = part.digest, let known = await stored(digest) { return known }
+            return try await fetch(part)
         }
         let wanted = platform ?? .current
+        let list = try await outer.flattened(for: [wanted], name: reference, fetch: fetchPart)
         guard let chosen = list.manifest(for: wanted) else {
             let others = String(list.platforms.joined(separator: ", ").prefix(500))
             throw ImageError(
@@ -67,12 +73,12 @@ public struct ImagePull: Sendable {
                 "\(reference) has no variant for \(wanted)" + (others.isEmpty ? "" : ", only for \(others)")
             )
         }
-        if current != nil, let variant = await stored(chosen.digest) { return (found.digest, try manifest(variant)) }
-        let variant = try await fetch(reference.with(digest: chosen.digest))
-        // Other nodes ask for it by this digest.
-        let content = store.content
-        _ = try await runOnThread(named: "pull") { try content.write(found.bytes) }
-        return (found.digest, try manifest(variant))
+        let variant = try await fetchPart(reference.with(digest: chosen.digest))
+        let nested: [FetchedManifest] = list.nestedLists[chosen.digest] ?? []
+        // Other nodes ask for the lists by their digests.
+        let (content, lists) = (store.content, (current == nil ? [found] : []) + nested)
+        try await runOnThread(named: "pull") { for list in lists { _ = try content.write(list.bytes) } }
+        return (found.digest, nested.map(\.digest), try manifest(variant))
     }
 
     /// The manifest of an earlier pull from this repository, if the source confirms that the reference still names it.

@@ -3,6 +3,8 @@ import Platform
 /// The manifests of one image for several platforms (OCI image index, Docker manifest list).
 struct ManifestList: Sendable {
     private static let countLimit = 10_000
+    /// The nested lists that are fetched for one image, at any depth.
+    private static let nestedLimit = 32
 
     private struct Document: Decodable {
         var mediaType: String?
@@ -10,7 +12,9 @@ struct ManifestList: Sendable {
         var schemaVersion: Int?
     }
 
-    let manifests: [ContentDescriptor]
+    private(set) var manifests: [ContentDescriptor]
+    /// The nested lists that lead to a manifest, outermost first, by the digest of that manifest.
+    private(set) var nestedLists: [ContentDigest: [FetchedManifest]] = [:]
 
     /// Nil for what is no list: an image's manifest.
     ///
@@ -34,6 +38,48 @@ struct ManifestList: Sendable {
             throw ImageError(.tooLarge, "\(name) has more than \(Self.countLimit) variants")
         }
         self.manifests = manifests
+    }
+
+    /// Replaces nested lists by their manifests (OCI image spec, image-index.md). A list that the source does not have is left out:
+    /// a node or a mirror may have only the platform that it has pulled.
+    ///
+    /// - Parameter platforms: lists that name another platform are not fetched.
+    func flattened(
+        for platforms: [ImagePlatform], name: ImageReference,
+        fetch: (ImageReference) async throws -> FetchedManifest
+    ) async throws -> ManifestList {
+        let accepted: [ImagePlatform] = platforms.flatMap(\.accepted)
+        let isWanted = { (entry: ContentDescriptor) -> Bool in
+            entry.isList && !entry.isAttestation && entry.platform.map { accepted.contains($0.normalized) } ?? true
+        }
+        var result = self
+        var count = 0
+        while let place = result.manifests.firstIndex(where: isWanted) {
+            count += 1
+            guard count <= Self.nestedLimit, result.manifests.count <= Self.countLimit else {
+                throw ImageError(
+                    .tooLarge,
+                    "\(name) has more than \(Self.nestedLimit) nested indexes or \(Self.countLimit) variants")
+            }
+            let entry = result.manifests.remove(at: place)
+            let fetched: FetchedManifest
+            do {
+                fetched = try await fetch(name.with(digest: entry.digest))
+            } catch let error as ImageError where error.code == .notFound {
+                continue
+            }
+            guard entry.digest.names(fetched.bytes), let list = try ManifestList(fetched, name: name.description) else {
+                throw ImageError(.corrupt, "the nested index \(entry.digest) of \(name) is corrupt")
+            }
+            var children: [ContentDescriptor] = list.manifests
+            let path: [FetchedManifest] = (result.nestedLists[entry.digest] ?? []) + [fetched]
+            for number in children.indices {
+                children[number].platform = children[number].platform ?? entry.platform
+                result.nestedLists[children[number].digest] = path
+            }
+            result.manifests.insert(contentsOf: children, at: place)
+        }
+        return result
     }
 
     /// The best match for a platform; nil if there is none. As for Docker, a manifest that names no platform is for any: its configuration
