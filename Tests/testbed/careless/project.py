@@ -45,7 +45,9 @@ class Project:
         # On a busy machine, initdb takes longer than the default.
         postgres["stop_grace_period"] = "40s"
         postgres["environment"] |= {
-            "DATA": POSTGRES_DATA, "DATABASE": "1", "CLIENT": "exec psql -XAtq -v ON_ERROR_STOP=1 -U shop shop",
+            # Over TCP, because the entrypoint's temporary server answers on the Unix socket.
+            "CLIENT": "exec psql -XAtq -v ON_ERROR_STOP=1 -h 127.0.0.1 -U shop shop",
+            "DATA": POSTGRES_DATA, "DATABASE": "1",
             "POSTGRES_USER": "shop", "POSTGRES_DB": "shop", "POSTGRES_PASSWORD": "not-a-secret"}
         sqlite = self.service("notes", "", f"{notes}:/data") | {"image": "sqlite:3"}
         sqlite["environment"] |= {
