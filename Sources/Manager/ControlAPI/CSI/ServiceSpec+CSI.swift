@@ -1,9 +1,10 @@
 import DockerAPI
 import Model
+import Planning
 
 extension ServiceSpec {
     /// - Throws: `Refusal` that names the label.
-    package func checkPluginLabels() throws(Refusal) {
+    func checkPluginLabels() throws(Refusal) {
         if let type = labels?[CSILabel.type], !CSILabel.types.contains(type) {
             throw Refusal(
                 .invalid, "the label \(CSILabel.type) must be node, controller or monolith, not '\(type.prefix(60))'")

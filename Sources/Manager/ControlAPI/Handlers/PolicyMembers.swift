@@ -1,11 +1,11 @@
-package import HTTP
+import HTTP
 import Platform
 
 /// The names of the members in the policy of `POST /tokens/create`.
 ///
 /// Other requests advise leaving an unknown member out, or ignore it if it is empty. In a policy, a misspelled member is usually a
 /// limit, and a rule without it allows more than its author meant.
-package struct PolicyMembers: Decodable {
+struct PolicyMembers: Decodable {
     private struct Key: CodingKey {
         let stringValue: String
         var intValue: Int? { nil }
@@ -39,14 +39,14 @@ package struct PolicyMembers: Decodable {
     private let members: Names?
     private let policy: Policy?
 
-    package init(from decoder: any Decoder) throws {
+    init(from decoder: any Decoder) throws {
         let (request, key) = (try decoder.container(keyedBy: Key.self), Key(stringValue: "Policy"))
         members = try request.decodeIfPresent(Names.self, forKey: key)
         policy = try request.decodeIfPresent(Policy.self, forKey: key)
     }
 
     /// - Throws: `HTTPError` 400 for an unknown member, with the name that was probably meant.
-    package func check() throws(HTTPError) {
+    func check() throws(HTTPError) {
         try members?.check("a policy", has: ["rules", "require"])
         try policy?.require?.check("'require'", has: ["runtime", "userns"])
         for rule in policy?.rules ?? [] {
