@@ -176,6 +176,17 @@ class User:
             # A deployment keeps the number that a service was scaled to.
             elif name.startswith("shop_") and spec["Mode"].get("Replicated", {"Replicas": 1})["Replicas"] != 1:
                 self.once(f"clusterctl service scale {name}=1 --detach")
+        self._forget_moved_directories()
+
+    def _forget_moved_directories(self):
+        """After `mv shop-prod shop`, backups are right to miss what the removed stack shop-prod has written."""
+        moved = self.project.directory.with_name("shop-prod")
+        if self.cluster.on_host1(moved).exists():
+            return
+        for volume in self.cluster.get("/cluster/volumes"):
+            is_unused = all(user.startswith("shop-prod_") for user in volume["Users"])
+            if volume["Node"] == "host1" and volume["Name"].startswith(f"{moved}/") and is_unused:
+                self.once(f"clusterctl volume rm --node host1 {volume['Name']}")
 
     def _tidy_node(self, node):
         member = self.cluster.members().get(node)

@@ -123,7 +123,7 @@ import Testing
     func backupAfterARenameRestoresOnlyTheCurrentVolume(stack: String?) async throws {
         var cluster = try await renamed(copies: true)
         try await cluster.run(stack: stack)
-        for row in cluster.world.snapshot.all(VolumeBackup.self) {
+        for row in cluster.world.snapshot.all(VolumeBackup.self) where ["old", "new"].contains(row.volume.name) {
             try cluster.world.change(VolumeBackup.self, row.id) { $0.volume.labels = [StackLabel.name: "shop"] }
         }
         for scope in [shop, BackupScope(service: "shop_sql")] {

@@ -68,7 +68,8 @@ struct DataChangeTests {
 
     @Test func choiceEndsWhenItsServiceReturnsToAPlaceThatAnotherStillUses() throws {
         var test = try running(with: "old")
-        try test.add("neighbor", ["old:/data"], on: "node2")
+        try test.add("neighbor", ["old:/data"], labels: ["martlet.update.share-volumes": "true"], on: "node2")
+        try test.world.updateService("db") { $0.labels?["martlet.update.share-volumes"] = "true" }
         try test.settle()
         try choose(VolumeReplacement(of: "old", by: "new", copies: false), &test)
         for source in ["new", "old"] { _ = try change(&test, to: source) }
