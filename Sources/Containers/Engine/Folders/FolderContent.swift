@@ -4,6 +4,8 @@ package import Platform
 package struct FolderContent: Sendable {
     /// Begins the names of the daemon's own work folders. They do not count as content, and are neither moved nor saved.
     package static let workPrefix = ".martlet-"
+    /// Begins the names of the work folders with replaced files. They may be at any depth of a volume, and backups leave them out.
+    package static let asidePrefix = workPrefix + "old-"
     /// Made by `mkfs` at the top of a file system.
     package static let lostAndFound = "lost+found"
     /// Files that keep an otherwise empty directory in a git repository.

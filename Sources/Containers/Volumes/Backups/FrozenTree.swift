@@ -105,6 +105,7 @@ struct FrozenTree: Sendable {
         guard level.path.count < Limits.depth else { throw EngineError(.invalid, "its folders are nested too deeply") }
         var unmatched = Set(try Files.names(in: level.copy))
         for name in try Files.names(in: level.source) where !(level.path.isEmpty && isLeftOut(FileTree.text(name))) {
+            if FileTree.text(name).hasPrefix(bytes: FolderContent.asidePrefix) { continue }
             if isCancelled() { throw CancellationError() }
             do {
                 try update(name, in: level, exists: unmatched.remove(name) != nil)

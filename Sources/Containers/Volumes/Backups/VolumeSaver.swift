@@ -243,8 +243,9 @@ struct VolumeSaver: Sendable {
     private func save(
         _ part: Part, from folder: String, parent: String?, _ options: [String] = [], isChanging: Bool = false
     ) async throws -> Restic.Summary {
+        var leftOut = NodeVolume.isFolder(part.item.name) ? HostFolder.leftOut.map { "--exclude=_data/\($0)" } : []
+        leftOut.append("--exclude=\(FolderContent.asidePrefix)*")
         // restic's own choice of a parent could be the first pass of a backup that has failed.
-        let leftOut = NodeVolume.isFolder(part.item.name) ? HostFolder.leftOut.map { "--exclude=_data/\($0)" } : []
         return try await restic.save(
             folder, tags: part.item.tags, options: [parent.map { "--parent=\($0)" } ?? "--force"] + leftOut + options,
             isChanging: isChanging, meter: meter)

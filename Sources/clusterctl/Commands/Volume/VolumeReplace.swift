@@ -34,7 +34,8 @@ enum VolumeReplace: Command {
         session.console.line(
             choice.copies
                 ? "the next task that mounts \(choice.next) stops the writers of \(choice.former), and copies its files. "
-                    + "A task that is waiting for this choice does so now"
+                    + "A task that is waiting for this choice does so now. If \(choice.next) has older files of a database, "
+                    + "they stay there in the directory .martlet-old-TIME until you delete it"
                 : "the next task that mounts \(choice.next) starts without the files of \(choice.former)")
     }
 }
