@@ -90,6 +90,13 @@ package struct StackPlaces {
             }
     }
 
+    /// The names of the places that a restore of this backup fills by loading a dump.
+    package func dumped(in backup: ClusterBackup?) -> Set<String> {
+        let rows = (backup?.volumeBackups ?? []).compactMap { selection.snapshot.get(VolumeBackup.self, $0) }
+        let databases = DatabaseRestore.all(in: rows.filter { $0.backupID == backup?.id }, selection)
+        return Set(databases.filter { $0.problem == nil }.flatMap(\.replaced).map(\.name))
+    }
+
     /// The first place that is not saved, with the reason. Places that the user has excluded from backups do not count.
     package func firstUnsaved(among places: [ReleaseData.Place]) -> String? {
         let excluded = Set(records.filter(isExcluded).map(\.title))

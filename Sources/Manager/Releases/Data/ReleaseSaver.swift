@@ -43,12 +43,17 @@ struct ReleaseSaver {
             release.data?.places = saved
             release.data?.savedAt = begin
         }
+        let dumped = places.dumped(in: backup)
         for place in saved {
             guard case .unsaved(let reason) = place.source else {
                 report(.init("\(place.title) saved"))
                 continue
             }
-            if isRequired { report(.init("\(place.title) is not saved: \(reason)", isWarning: true)) }
+            if dumped.contains(place.name) {
+                report(.init("\(place.title) saved as a dump"))
+            } else if isRequired {
+                report(.init("\(place.title) is not saved: \(reason)", isWarning: true))
+            }
         }
     }
 

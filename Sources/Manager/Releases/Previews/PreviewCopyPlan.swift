@@ -21,6 +21,8 @@ struct PreviewCopyPlan {
     private(set) var lines: [String] = []
     /// For the user: the volumes that start empty.
     private(set) var warnings: [String] = []
+    /// The warnings for volumes that get no files, by the names of their sources. A dump may still fill them.
+    private var omissions: [(source: String, warning: String)] = []
     /// Whether the preview has no service yet, so that nothing has used its volumes.
     private let isNew: Bool
     private let snapshot: Snapshot
@@ -35,6 +37,7 @@ struct PreviewCopyPlan {
         isNew = !snapshot.contains(Service.self) { $0.spec.stack == stack.name }
         let volumes = PreviewVolumes(of: stack, from: parent, snapshot)
         for site in volumes.sites { try plan(site, of: stack.name) }
+        warnings = omissions.map(\.warning) + warnings
         guard isNew else { return }
         warnings += volumes.unmatched.filter { selection.coverage(of: $0) != .noData }.map {
             "the preview does not get the data of \($0.title), because none of its volumes has that name or path"
@@ -67,7 +70,8 @@ struct PreviewCopyPlan {
         for copy in open {
             try rules.view.check(.write, copy.source)
             if isMissing(copy), !canClone(copy), let reason = reasonForNoBackup(of: copy.source) {
-                warnings.append("\(copy.volume.shortName) starts without the data of \(copy.source.title): \(reason)")
+                let warning = "\(copy.volume.shortName) starts without the data of \(copy.source.title): \(reason)"
+                omissions.append((copy.source.volume.name, warning))
             } else {
                 wanted.append(copy)
             }
@@ -162,6 +166,7 @@ struct PreviewCopyPlan {
             load.slot = copy.example(slot: 1).slotName
             guard case .dump = database.outcome, operation.loads?.contains(load) != true else { continue }
             operation.loads = (operation.loads ?? []) + [load]
+            omissions.removeAll { omission in database.replaced.contains { $0.name == omission.source } }
             lines.append("\(copy.name ?? copy.id) loads its dump")
         }
     }

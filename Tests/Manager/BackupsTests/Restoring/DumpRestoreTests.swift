@@ -45,6 +45,13 @@ import Testing
         return loads
     }
 
+    @Test(arguments: [true, false])
+    func excludedVolumeCountsAsDumpedOnlyWithALoadCommand(hasLoad: Bool) async throws {
+        let snapshot = try await cluster(hasLoad ? Self.loading : Self.excluded).world.snapshot
+        let dumped = StackPlaces(of: "shop", BackupSelection(snapshot)).dumped(in: snapshot.backups.last)
+        #expect(dumped == (hasLoad ? ["tables"] : []))
+    }
+
     /// The target does the open operation, and cleans up after it.
     ///
     /// - Parameter settles: false stops after the planners have seen the last step, before any task starts.

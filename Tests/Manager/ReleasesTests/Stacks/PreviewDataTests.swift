@@ -89,6 +89,18 @@ import Testing
             ])
     }
 
+    @Test func volumeThatADumpFillsGetsNoWarning() throws {
+        var cluster = try cluster()
+        try cluster.backUp()
+        try cluster.world.change(Service.self, try #require(cluster.snapshot.named(Service.self, "shop_web").first).id)
+        {
+            $0.spec.labels?[BackupLabel.load] = "load"
+        }
+        let plan = try plan(cluster)
+        #expect(plan.lines.contains("pr_web loads its dump"))
+        #expect(plan.warnings.isEmpty)
+    }
+
     @Test(arguments: [
         (["shop_tables", "shop_log"], "clone pr_tables pr_log on node1"), ([], "only a part of its data"),
     ])
