@@ -99,7 +99,7 @@ package struct MountingServices {
 
     /// The uses of a volume as its backup keeps them.
     func savedUses(of record: ClusterVolume) -> [VolumeBackup.Use] {
-        uses(of: record).map { use in
+        currentUses(of: record).map { use in
             var saved = VolumeBackup.Use(
                 service: use.service.name ?? "", stack: use.service.spec.stack, paths: use.mounts.map(\.target))
             let partial = use.mounts.filter { !$0.subpath.isEmpty }.map { ($0.target, $0.subpath) }

@@ -55,7 +55,7 @@ package struct RestorePlan {
         operations = try chosen.map { try rules.recovery(of: $0, request) }
         if request.name == nil {
             try addSubpaths(targets)
-            warnings += targets.warnings(for: backup, among: rows)
+            warnings += targets.warnings(for: backup, among: rows) + targets.outdatedWarnings(for: backup)
         }
         warnOfNewPlaces(in: rules.view.snapshot)
         warnOfEarlierBackups(in: rules.view.snapshot)

@@ -225,6 +225,19 @@ struct RestoreTargets {
             }
     }
 
+    /// A warning if no service used the volume when it was saved, and the same backup has the one that was used instead.
+    func outdatedWarnings(for row: VolumeBackup) -> [String] {
+        guard !row.wasMounted else { return [] }
+        let live = view.all(VolumeBackup.self).filter { other in
+            other.backupID == row.backupID && other.wasMounted
+                && rows(for: other).contains { $0.volume.name == row.volume.name && $0.hostname == row.hostname }
+        }
+        return live.map {
+            "\(row.displayName) was not in use when the backup was made, so its files may be outdated. For the data that was "
+                + "in use, run 'clusterctl backup restore \($0.displayName) --backup \(row.backupID)' instead"
+        }
+    }
+
     /// A warning for each service that may have replaced one of the backup, although no choice of a user connects their data.
     private func renameWarnings(for row: VolumeBackup) -> [String] {
         let snapshot = view.snapshot

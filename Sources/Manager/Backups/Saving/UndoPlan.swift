@@ -13,6 +13,8 @@ struct UndoPlan {
     let restoredAt: Timestamp
     /// The volumes that the same command has restored, and that keep the restored data.
     private let others: [ClusterVolume]
+    /// A warning for each volume that gets its data back, but whose service has moved to another one.
+    private let unusedWarnings: [String]
 
     /// - Parameter named: the only volume; nil for all volumes of the scope.
     init(_ named: ClusterVolume?, _ scope: BackupScope, _ rules: OperationRules) throws {
@@ -45,17 +47,35 @@ struct UndoPlan {
                 || moved.contains($0.lastRestore?.operationID ?? "")
         }
         others = together.filter { !chosen.contains($0) }
+        unusedWarnings = chosen.compactMap { Self.warning(ifUnused: $0, services) }
         let byNodes = Dictionary(grouping: chosen) { "\($0.nodeID) \($0.lastRestore?.previousNodeID ?? "")" }
         operations = try byNodes.sorted { $0.key < $1.key }.map { try rules.undo($0.value, on: $0.value[0].nodeID) }
+    }
+
+    private static func warning(ifUnused record: ClusterVolume, _ services: MountingServices) -> String? {
+        guard let choice = record.replacements?.last(where: { !$0.resolvesFirstStart }),
+            services.currentUses(of: record).allSatisfy({ $0.mounts.isEmpty && !$0.writes })
+        else { return nil }
+        // `volume replace` takes an anonymous volume by its name as the source, and by its slot as the destination.
+        let anonymous = services.snapshot.volumes(ownedBy: choice.next).first {
+            $0.volume.target == record.volume.target
+        }
+        let current = anonymous?.volume.shortName ?? choice.next
+        let words = [current, record.volume.owner ?? choice.former].map { $0.contains(byte: " ") ? "\"\($0)\"" : $0 }
+        let command = "clusterctl volume replace --empty \(words.joined(separator: " "))"
+        return
+            "no service uses \(record.title), because \(current) has replaced it. The undo does not change \(current). "
+            + "To use the data that it brings back, run '\(command)' afterwards, and deploy the release that mounts "
+            + "\(record.volume.shortName). Later writes then stay in \(current)"
     }
 
     /// The operations as the API shows them. The last one has the warnings.
     func summaries(_ overview: VolumeOverview) -> [OperationSummary] {
         var summaries = operations.map(overview.summary)
-        if !others.isEmpty, let last = summaries.indices.last {
-            summaries[last].warnings = others.prefix(Self.warningLimit).map {
-                "\($0.title) was restored by the same command, and keeps the restored data"
-            }
+        let warnings =
+            unusedWarnings + others.map { "\($0.title) was restored by the same command, and keeps the restored data" }
+        if !warnings.isEmpty, let last = summaries.indices.last {
+            summaries[last].warnings = Array(warnings.prefix(Self.warningLimit))
         }
         return summaries
     }

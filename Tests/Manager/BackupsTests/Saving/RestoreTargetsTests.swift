@@ -162,6 +162,41 @@ import Testing
         #expect(try sources(shop, from: 1, cluster) == ["\(volume) < old of 1"])
     }
 
+    /// Notes that a database has begun to run on a copy of its volume.
+    private func noteCopy(of old: String, to new: String, in cluster: inout BackedUpCluster) throws {
+        var choice = VolumeReplacement(of: old, by: new, copies: true)
+        choice.usedAt = cluster.world.now
+        try cluster.world.change(ClusterVolume.self, ClusterVolume.id(old, on: "node1")) { [choice] in
+            $0.replacements = [choice]
+        }
+    }
+
+    @Test(arguments: ["shop", nil] as [String?])
+    func backupFromTheMiddleOfARenameRestoresTheVolumeThatWasInUse(stack: String?) async throws {
+        var cluster = try await cluster(now: FolderWorld.mounts(["old:/v0"]))
+        try cluster.world.change(Service.self, "shop_db") { $0.spec.isStopped = true }
+        cluster.world.elapsed += .seconds(60)
+        try cluster.world.deploy(
+            "shop_sql", volumes: ["new"], labels: [StackLabel.name: "shop"], on: "node.hostname==node1")
+        try noteCopy(of: "old", to: "new", in: &cluster)
+        try await cluster.run(stack: stack)
+        #expect(try sources(shop, cluster) == ["new < new of 2"])
+
+        cluster.world.elapsed += .seconds(60)
+        try cluster.world.remove("shop_sql")
+        try cluster.world.change(Service.self, "shop_db") { $0.spec.isStopped = false }
+        try cluster.world.settle()
+        try noteCopy(of: "new", to: "old", in: &cluster)
+        for scope in [shop, BackupScope(service: "shop_db")] {
+            #expect(try sources(scope, cluster) == ["old < new of 2"])
+        }
+        let snapshot = cluster.world.snapshot
+        let id = try #require(snapshot.backups.last).id
+        let outdated = try #require(snapshot.all(VolumeBackup.self).first { $0.backupID == id && $0.isCalled("old") })
+        let warnings = summaries(try RestorePlan(outdated, OperationRequest(), rules(cluster)), cluster).last?.warnings
+        #expect(warnings?.contains { $0.contains("'clusterctl backup restore new --backup \(id)'") } == true)
+    }
+
     @Test func backupThatHasBothVolumesRestoresOnlyTheOneInUse() async throws {
         var cluster = try await cluster(now: FolderWorld.mounts(["new:/v0"]))
         try await cluster.run()

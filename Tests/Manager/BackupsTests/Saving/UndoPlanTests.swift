@@ -53,6 +53,21 @@ import Testing
         #expect(warnings?.map { $0.hasPrefix("the volume pages on node3 was restored by the same command") } == [true])
     }
 
+    @Test func undoOfAVolumeThatItsServiceHasLeftSaysHowToUseTheData() async throws {
+        var world = try await cluster().world
+        let id = ClusterVolume.id("tables", on: "node1")
+        try world.change(ClusterVolume.self, id) { $0.replacements = [.init(of: "tables", by: "rows", copies: true)] }
+        let warnings = { (world: World) throws -> [String]? in
+            let rules = OperationRules(view: AccessView(whole: world.snapshot), now: world.now)
+            return try UndoPlan(world.snapshot.get(ClusterVolume.self, id), BackupScope(), rules)
+                .summaries(VolumeOverview(world.snapshot, nil, at: world.now)).last?.warnings
+        }
+        let command = "'clusterctl volume replace --empty rows tables'"
+        #expect(try warnings(world)?.contains { $0.contains(command) } == false)
+        try world.remove("shop_db")
+        #expect(try warnings(world)?.contains { $0.contains(command) } == true)
+    }
+
     @Test func undoOfARestoreOnAnotherNodeBringsTheTaskBackOnceItsNodeHasCleanedUp() async throws {
         var cluster = try BackedUpCluster()
         try await cluster.run()
