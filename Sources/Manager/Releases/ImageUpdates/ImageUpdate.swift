@@ -99,6 +99,10 @@ struct ImageUpdate {
             steps.insert(image.name == former.name ? "a new build of \(image.name)" : image.name)
         }
         guard !steps.isEmpty else { throw Failure("its image is not that of release \(base.number)") }
+        if let basis = try snapshot.basis(of: stack) {
+            let builds = spec.images.filter { $0.value.name != $0.value.former }.compactMapValues(\.digest)
+            try snapshot.oneTimeServices(of: stack).check(builds: builds, in: basis, isAutomatic: true)
+        }
         spec.reason = String("update to \(steps.sorted().joined(separator: ", "))".prefix(200))
         spec.restartDependents(ofNewImagesAmong: services)
         let planned = spec

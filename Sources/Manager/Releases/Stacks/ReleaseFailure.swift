@@ -17,6 +17,8 @@ struct ReleaseFailure {
         var isPartial = false
         /// The names of the services that it leaves in their first start.
         var spared: [String] = []
+        /// The names of the one-time services that have run, and whose changes of the data it does not undo.
+        var migrations: [String] = []
     }
 
     private enum Limits {
@@ -51,12 +53,13 @@ struct ReleaseFailure {
         if advice.isEmpty, rollback == nil, sentence == general {
             advice = [failures.first?.hint].compactMap(\.self)
         }
-        advice = advice.map(namingRetry)
+        advice = advice.map(namingRetry) + (rollback.map(dataAdvice) ?? [])
         let log = String(middle.joined(separator: "\n").prefix(Limits.characters))
         return ([headline] + (log.isEmpty ? [] : [log]) + advice).joined(separator: "\n")
     }
 
     /// Replaces the general advice of nodes and waits, which do not know the release, by the step that repeats it.
+    /// `RetryPhraseTests` keeps the phrases equal to those of their senders.
     private func namingRetry(in text: String) -> String {
         var text = text
         // A restart does not complete a release.
@@ -74,6 +77,16 @@ struct ReleaseFailure {
         let target =
             rollback.isPartial ? "its half-deployed state from before this release" : "release \(rollback.origin)"
         return ["\(release.stack) returns to \(target)\(exception)"]
+    }
+
+    private func dataAdvice(after rollback: Rollback) -> [String] {
+        guard !rollback.migrations.isEmpty else { return [] }
+        let note = "The rollback restores no data, so any changes by \(list(rollback.migrations)) stay."
+        let isSaved = (release.data?.places ?? []).contains { if case .unsaved = $0.source { false } else { true } }
+        guard isSaved, !rollback.isPartial else { return [note] }
+        return [
+            "\(note) To restore the saved data, run 'clusterctl stack rollback \(release.stack) --to \(rollback.origin) --with-data'."
+        ]
     }
 
     /// One sentence for each release that the changed services run, or else the others, and one for services that do not exist.

@@ -171,6 +171,7 @@ struct ReleaseLoop: Sendable {
         }
         let spared = planned.map { snapshot.servicesInFirstStart(despite: $0.spec) } ?? []
         outcome?.spared = spared
+        outcome?.migrations = spec.map { snapshot.oneTimeServices(of: release.stack).started(by: release, $0) } ?? []
         release.successor = planned == nil ? nil : release.number + 1
         let left =
             try spec.map { try transaction.noteLeftWrites(of: $0, rollback: planned?.spec, spared: spared) } ?? []

@@ -200,8 +200,7 @@ struct ReleaseWriter: Sendable {
     /// A first release has nothing to return to, and a rollback must not wait for a backup.
     private func dataStep(of spec: ReleaseSpec, isRollback: Bool, in snapshot: Snapshot) throws -> ReleaseDataStep {
         guard !isRollback, let previous = snapshot.releases(of: stack).last else { return .none }
-        let services = snapshot.services(of: stack)
-        let oneTime = OneTimeServices(among: services, tasks: services.flatMap { snapshot.tasks(ofService: $0.id) })
+        let oneTime = snapshot.oneTimeServices(of: stack)
         guard spec.changesImage || oneTime.runsAny(in: spec, after: previous) else { return .none }
         if spec.stack.savesData == true { try requireDataLevel() }
         return api.proposer.reaches(level: CommandLevel.folders) ? .save : .none

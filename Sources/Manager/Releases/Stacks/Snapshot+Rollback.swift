@@ -32,7 +32,7 @@ extension Snapshot {
             try spec(of: $0).stack.services.map(\.name)
         }
         let (present, earlier) = (services(of: target.stack), try spec(of: target))
-        let rule = OneTimeServices(among: present, tasks: present.flatMap { tasks(ofService: $0.id) })
+        let rule = oneTimeServices(of: target.stack)
         let oneTime = rule.names(in: earlier, of: target)
         var rollback = earlier.restoring(number: target.number, after: Set(later), present: present, oneTime: oneTime)
         if let failed { try rollback.undo(failed, present: present) }

@@ -31,6 +31,15 @@ extension Snapshot {
         return restored == stored || (try? restored.validate()) == nil ? nil : restored
     }
 
+    /// The rule for the one-time services of a stack.
+    func oneTimeServices(of stack: String) -> OneTimeServices {
+        let present = services(of: stack)
+        return OneTimeServices(among: present, tasks: present.flatMap { tasks(ofService: $0.id) })
+    }
+
+    /// Whether parts of a release that has not worked may run in a stack.
+    package func isHalfDeployed(_ stack: String) -> Bool { !releases(of: stack).unfinished.isEmpty }
+
     /// Refuses to start or remove anything in a stack while a rollback replaces its data.
     func refuseWhileRestoring(_ stack: String) throws(Refusal) {
         let underWay = indexed(StackRelease.self, by: ReleaseIndex.underWay, ReleaseIndex.underWay)

@@ -15,11 +15,11 @@ extension EngineClient {
         let deadline = clock.monotonic + limit
         var intervals = Backoff(from: .milliseconds(20), to: .milliseconds(500))
         var reported: Int?
-        while let release = try await releases(of: stack).last, release.isUnderWay {
+        while case let all = try await releases(of: stack), let release = all.last, release.isUnderWay {
             guard clock.monotonic < deadline else {
                 throw Failure(
                     "release \(release.number) of \(stack) is still being rolled out, so nothing was changed",
-                    hint: "Wait for it, or take it back with 'clusterctl stack rollback \(stack)'.")
+                    hint: all.waitAdvice)
             }
             if reported != release.number { report("waiting for the end of release \(release.number) of \(stack)") }
             reported = release.number

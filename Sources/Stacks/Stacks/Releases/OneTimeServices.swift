@@ -10,7 +10,8 @@ import Platform
 /// | step | a one-time service |
 /// |---|---|
 /// | deployment | runs if its definition differs, or if all its tasks have failed |
-/// | edit, variable, upgrade | runs if the step changes it, unless it is `withheld` |
+/// | edit, variable | runs if the step changes it, unless it is `withheld` or `wasRolledBack` |
+/// | upgrade, automatic update | runs if it gets a newer build, unless `check(builds:in:isAutomatic:)` refuses that |
 /// | restart | runs if it is named, unless it is `withheld` |
 /// | rollback | gets its earlier definition, and does not run (`Service.isRestored`) |
 /// | restore from a backup | runs, unless it was `withheld` or restored. It then returns as in a rollback |
@@ -47,7 +48,46 @@ package struct OneTimeServices {
         return basis.touched.union(basis.spec.spared).filter { name in
             guard let service = present[name] else { return false }
             // One that has never completed is known only by its restart policy.
-            return all.contains(name) || service.spec.isNeverRestarted && service.mayHaveGivenUp
+            return all.contains(name) || service.isRestored == true
+                || service.spec.isNeverRestarted && service.mayHaveGivenUp
+        }
+    }
+
+    /// Whether a rollback has restored a service. Stored variables outlast a rollback, so an edit could bring its later definition back.
+    func wasRolledBack(_ name: String, in basis: StackBasis) -> Bool {
+        // A restart ends `isRestored`.
+        present[name]?.isRestored == true
+            || basis.spec.restored?.contains(name) == true && basis.spec.changed.contains(name)
+    }
+
+    /// Refuses newer builds that would run a one-time service with a build that was taken back, or with a change that an edit has withheld.
+    ///
+    /// - Parameters:
+    ///   - builds: their digests, by the names of the services.
+    ///   - isAutomatic: whether no user asks for them. A user may repeat an upgrade, and `NewerImages.tried` decides about an update.
+    package func check(builds: [String: String], in basis: StackBasis, isAutomatic: Bool) throws(Failure) {
+        let repeatable = isAutomatic ? ["update"] : ["update", "upgrade"]
+        let others = basis.releases.filter { !repeatable.contains(String($0.reason.cut(byte: " ").before)) }
+        let deployed = Set(others.flatMap(\.images).compactMap { PinnedImage($0).digest })
+        let spared = withheld(in: basis).intersection(basis.spec.spared)
+        for (name, digest) in builds.sorted(by: { $0.key < $1.key })
+        where spared.contains(name) || wasRolledBack(name, in: basis) && deployed.contains(digest) {
+            throw Failure(
+                "the newer build would run a definition of \(name) that has failed or was taken back. "
+                    + "\(basis.release.pullAdvice) to run it")
+        }
+    }
+
+    /// The names of the one-time services of which a release has started a container.
+    package func started(by release: StackRelease, _ spec: ReleaseSpec) -> [String] {
+        let known = names(in: spec, of: release)
+        return spec.changed.filter { name in
+            guard let service = present[name], known.contains(name) || service.spec.isNeverRestarted else {
+                return false
+            }
+            return (tasks[service.id] ?? []).contains {
+                $0.createdAt >= release.createdAt && $0.status.containerStatus != nil
+            }
         }
     }
 
@@ -128,6 +168,14 @@ extension EngineClient {
         let rule = OneTimeServices(among: present, tasks: try await taskHistory(of: present))
         let withheld = rule.withheld(in: basis)
         return present.filter { withheld.contains($0.name ?? "") && rule.hasFailedForGood($0) }
+    }
+
+    /// Applies `OneTimeServices.check(builds:in:isAutomatic:)` to a user's upgrade.
+    package func checkOneTimeServices(in stack: String, getting builds: [String: String]) async throws {
+        guard let basis = try await basis(of: stack) else { return }
+        let present = try await services(inStack: stack).filter { !$0.spec.isOneTimeCommand }
+        try OneTimeServices(among: present, tasks: try await taskHistory(of: present))
+            .check(builds: builds, in: basis, isAutomatic: false)
     }
 
     /// The services whose tasks `stack restart` replaces: the named ones and those with `restart: true` for them in `depends_on`.

@@ -11,7 +11,10 @@ extension ReleaseSpec {
         let services = state.services(of: stack.name).filter { !$0.spec.isOneTimeCommand }
         let (present, objects, new) = (services.byName, ObjectNames(state), definedSpecs)
         let known = basis.spec.definedSpecs.merging(formerDefinitions) { $1 }
-        let withheld = OneTimeServices(among: services, tasks: state.tasks).withheld(in: basis)
+        let oneTime = OneTimeServices(among: services, tasks: state.tasks)
+        let withheld = oneTime.withheld(in: basis)
+        // A pushed stack gets its variables by a new build of the commit in force.
+        let deploysSource = !isEdit && reason != "env"
         // A stack that is stopped as a whole starts as a whole.
         let isStopped = services.allSatisfy(\.spec.isStopped)
         // Absent services were removed by hand, or a failed release has not reached them.
@@ -26,9 +29,9 @@ extension ReleaseSpec {
                 if isNamed, isEdit { omit("the change of \(name), which does not exist", basis) }
                 continue
             }
-            guard !withheld.contains(name) else {
+            if withheld.contains(name) || !deploysSource && isNamed && oneTime.wasRolledBack(name, in: basis) {
                 // An upgrade deploys the source, and so writes the service as that defines it.
-                guard isEdit else { continue }
+                if deploysSource { continue }
                 stack.services[index].spec.keepRecords(of: before)
                 withhold(running, isNamed: isNamed, basis)
                 continue
@@ -54,7 +57,7 @@ extension ReleaseSpec {
         let image = recorded ?? (basis.unfinished.isEmpty ? service.spec.pinnedImage.description : nil)
         images[name] = image.map { Image(name: $0) }
         guard isNamed else { return }
-        omit("the change of \(name), which would run a definition that has failed or was taken back", basis)
+        omit("the change of \(name), which only a deployment runs after a failure or a rollback", basis)
     }
 
     private mutating func omit(_ change: String, _ basis: StackBasis) {

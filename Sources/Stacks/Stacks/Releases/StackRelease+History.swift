@@ -46,6 +46,14 @@ extension [StackRelease] {
         return last { $0.state == .done && $0.digest != newest.digest }
     }
 
+    /// What a user can do about the release that is under way.
+    package var waitAdvice: String {
+        guard let newest = last, newest.dataRollback == nil else { return "Wait for it." }
+        return rollbackTarget == nil
+            ? "Wait for it, deploy a correction, or run 'clusterctl stack rm \(newest.stack)', which keeps the volumes."
+            : "Wait for it, or take it back with 'clusterctl stack rollback \(newest.stack)'."
+    }
+
     /// Whether the newest build of an image was taken back by a rollback. Its name still stands for that build.
     ///
     /// - Parameter name: as `PinnedImage.familiarName` has it.
@@ -74,6 +82,14 @@ extension StackRelease {
     package var redeployAdvice: String {
         if template != nil { return "Run 'clusterctl app upgrade \(stack)'" }
         return source == nil ? "Run 'clusterctl stack deploy \(stack)'" : "Push a commit"
+    }
+
+    /// How a user deploys the stack's source with the newest builds of its images, as an imperative clause.
+    var pullAdvice: String {
+        if template != nil { return redeployAdvice }
+        return source == nil
+            ? "Run 'clusterctl stack deploy \(stack) --resolve-image always'"
+            : "Run 'clusterctl stack rebuild \(stack) --pull'"
     }
 
     /// How a user repeats this release after its failure, as an imperative clause in lower case.

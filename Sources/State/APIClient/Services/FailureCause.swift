@@ -15,7 +15,7 @@ package enum FailureCause {
             guard let failed = await ConvergenceFailure.lastRolledBackTask(of: service, engine) else {
                 return "\(name) \(symptom)"
             }
-            return "\(sentence(about: failed, as: name)), and was rolled back"
+            return sentence(about: failed, as: name, during: ", and was rolled back")
                 + (await LastWords.paragraph(of: failed.id, engine))
         }
         let (line, taskID) = cause(reading, convergence, symptom: symptom)

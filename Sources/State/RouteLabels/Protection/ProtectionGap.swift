@@ -43,6 +43,17 @@ struct ProtectionGap {
             : "\(start) gets a wider \(weaker.option(kind)), which admits more visitors"
     }
 
+    /// How a user gives up the stricter protection. It shows no values, which may be hashes of passwords.
+    var openingAdvice: String {
+        let name = stricter.spec.name ?? ""
+        let labels = (stricter.spec.labels ?? [:]).keys.filter { stricter.takes(kind, from: $0) }.sorted()
+        guard stricter.label != nil, !labels.isEmpty else {
+            return "To change that, change the Traefik labels of \(name) with 'clusterctl service update'"
+        }
+        let options = labels.map { isLoss ? "--label-rm \($0)" : "--label-add \($0)=VALUE" }.joined(separator: " ")
+        return "To \(isLoss ? "remove" : "change") it, run 'clusterctl service update \(name) \(options)'"
+    }
+
     /// The service with the labels of the stricter route. Labels cannot express everything, so the caller checks the result.
     ///
     /// - Parameters:

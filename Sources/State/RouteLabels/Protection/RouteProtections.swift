@@ -49,7 +49,7 @@ package struct RouteProtections {
         return gaps(in: defined).map { gap in
             "the route \(gap.place.place) keeps its \(gap.stricter.option(gap.kind)), "
                 + (gap.isLoss ? "which its files lack" : "which is stricter than in its files")
-                + ". To change that, use 'clusterctl service update \(gap.stricter.spec.name ?? "")'"
+                + ". \(gap.openingAdvice)"
         }.filter { seen.insert($0).inserted }
     }
 

@@ -255,7 +255,7 @@ struct ClusterSurveyTests {
         for number in 1...5 {
             var release = StackRelease(stack: "shop", number: number, reason: "deploy", at: cluster.world.now)
             release.state = number <= 2 ? .failed : .done
-            release.endedAt = cluster.world.now
+            release.endedAt = cluster.world.now + .seconds(-7_200)
             release.incomplete = [3, 4].contains(number) ? 1 : nil
             try cluster.world.commit { try $0.put(release) }
             let expected: [String] = number == 5 ? [] : ["release \(min(number, 2)) of shop failed: "]

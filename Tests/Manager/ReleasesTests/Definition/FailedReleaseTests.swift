@@ -145,6 +145,70 @@ import Testing
         }
     }
 
+    /// The steps between the rollback and the edit that applies the stored variables.
+    enum Interlude: CaseIterable { case nothing, restart, restore }
+
+    @Test(arguments: [true, false], Interlude.allCases)
+    func storedVariableDoesNotBringBackAMigrationThatWasRolledBack(hasWorked: Bool, interlude: Interlude) async throws {
+        func file(replicas: Int) -> [String] {
+            [
+                "migrate: {image: 'web:1', restart: 'no', command: ['${CMD:-good}'], deploy: {replicas: \(replicas)}}",
+                "web: {image: 'web:1', deploy: {replicas: 0}, \(Self.awaitsMigration)}",
+            ]
+        }
+        try await Shop.run { shop in
+            try await shop.deploy(file(replicas: 0))
+            try await shop.users.store("CMD", "bad")
+            try await shop.deploy(file(replicas: hasWorked ? 0 : 1))
+            try await shop.users.rollBack("shop", to: 1)
+            switch interlude {
+            case .nothing: break
+            case .restart: try await shop.users.update("shop_migrate") { $0.taskTemplate.forceUpdate = 9 }
+            case .restore:
+                try await shop.users.backUp()
+                try await shop.users.remove("shop")
+                _ = try await shop.users.restore("shop")
+            }
+            let before = shop.specs
+            // A pushed stack gets its variables by a release that is no edit.
+            for isEdit in [false, true] {
+                var draft = try await shop.engine.edit(of: "shop", reason: "env") { $0.appliesVariables = true }
+                draft.isEdit = isEdit
+                #expect(try await shop.send(draft).release.spared == ["shop_migrate"])
+                #expect(try shop.differences(from: before).isEmpty)
+                #expect(try await shop.users.shopSettings.variableStatuses?["CMD"] == .withheld)
+            }
+            await #expect(throws: Failure.self) {
+                try await shop.engine.checkOneTimeServices(in: "shop", getting: ["shop_migrate": "sha256:new"])
+            }
+            try await shop.deploy(file(replicas: 0))
+            #expect(try shop.differences(from: before).contains { $0.hasPrefix("shop_migrate ") })
+        }
+    }
+
+    @Test func upgradeDoesNotBringBackTheBuildOfAMigrationThatWasRolledBack() async throws {
+        try await StackUsers.run(runsTasks: true) { users in
+            for version in [1, 2] {
+                let source = HistorySource(migration: Program(version: version))
+                try await users.deploy(
+                    "shop", source.compose(of: "shop", by: .files), build: .init(digest: source.migration.digest))
+            }
+            try await users.rollBack("shop", to: 1)
+            let engine = users.site.engine()
+            try await engine.checkOneTimeServices(in: "shop", getting: ["shop_migrate": Program(version: 3).digest])
+            await #expect(throws: Failure.self) {
+                try await engine.checkOneTimeServices(in: "shop", getting: ["shop_migrate": Program(version: 2).digest])
+            }
+        }
+    }
+
+    @Test func adviceDuringAReleaseNamesARollbackOnlyIfThereIsATarget() {
+        var releases = [1, 2].map { StackRelease(stack: "shop", number: $0, reason: "deploy", at: .zero) }
+        #expect([releases[0]].waitAdvice.contains("'clusterctl stack rm shop'"))
+        releases[0].state = .done
+        #expect(releases.waitAdvice.contains("'clusterctl stack rollback shop'"))
+    }
+
     @Test func failedReleaseKnowsTheSourcesOfAServiceThatItHasNotCreated() async throws {
         try await Shop.run { shop in
             let lines =
@@ -310,7 +374,10 @@ private struct Shop {
     @discardableResult
     func deploy(_ services: some Collection<String>) async throws -> Continuation {
         let lines = ["x-martlet: {timeout: 100ms}", "volumes: {uploads: {}}", "services:"] + services.map { "  " + $0 }
-        let text = ComposeText(compose: lines.joined(separator: "\n"), settings: try await engine.settings(of: "shop"))
+        let settings = try await engine.settings(of: "shop")
+        let text = ComposeText(
+            compose: lines.joined(separator: "\n"), variables: settings.stack.variables.mapValues(\.value),
+            settings: settings)
         return try await send(try text.definition(of: "shop").release(prunes: true))
     }
 

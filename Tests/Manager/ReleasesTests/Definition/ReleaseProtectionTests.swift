@@ -35,6 +35,7 @@ import Testing
             #expect(try users.spec("shop_web").labels?[Self.label] == "10.1.0.0/16")
             let notes = try users.snapshot.spec(of: try #require(users.site.releases.last)).keptProtections
             #expect(notes.count == 1 && notes[0].hasPrefix("the route shop.test keeps its allow, which is stricter"))
+            #expect(notes[0].hasSuffix("'clusterctl service update shop_web --label-add \(Self.label)=VALUE'"))
         }
     }
 

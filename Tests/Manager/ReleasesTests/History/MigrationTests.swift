@@ -24,6 +24,19 @@ import Testing
         }
     }
 
+    @Test func automaticRollbackSaysThatTheChangesOfAMigrationStay() async throws {
+        try await StackUsers.run(runsTasks: true) { users in
+            try await Self.take(.deploy(HistorySource()), by: .push, users)
+            for migration in [1, 2] {
+                let source = HistorySource(
+                    migration: Program(version: migration), web: Program(version: 2, fate: .crashes))
+                try await Self.take(.deploy(source), by: .push, fails: true, users)
+                let failure = try #require(users.site.releases.dropLast().last?.failure)
+                #expect(failure.contains("any changes by migrate stay") == (migration == 2))
+            }
+        }
+    }
+
     @Test(arguments: [false, true])
     func restoreDoesNotRunAnOlderMigrationOnNewerData(isRolledBack: Bool) async throws {
         try await StackUsers.run(runsTasks: true) { users in

@@ -44,11 +44,12 @@ struct StackModel {
     /// Whether the deployment of a source is rolled back if it fails.
     func rollsBack(_ source: HistorySource) -> Bool { inForce != nil && (way != .files || source.rollsBack) }
 
-    /// The services that an edit can name. A migration that has failed needs a deployment to run again.
+    /// The services that an edit can name. A migration that has failed or was rolled back needs a deployment to run again.
     func editableServices(in view: StackView) -> [String] {
         view.services.filter { service in
             service == "migrate"
-                ? !isHalfDeployed : service == "web" || inForce?.source.worker != nil || hasFailedSources
+                ? !isHalfDeployed && !view.restored.contains(service)
+                : service == "web" || inForce?.source.worker != nil || hasFailedSources
         }
     }
 

@@ -10,6 +10,8 @@ struct StackView {
     private(set) var values = StackValues()
     /// The services that have a running task with their current image, by their names in the files.
     private(set) var running: Set<String> = []
+    /// The services that a rollback has restored, by their names in the files.
+    private(set) var restored: Set<String> = []
     /// Who reaches its host; nil if no service has the route.
     let audience: Audience?
     /// Whether its host has a protection, however wide.
@@ -46,6 +48,7 @@ struct StackView {
                 $0.status.state == .running && $0.spec.containerSpec?.image == container.image
             }
             if runs { running.insert(key) }
+            if service.isRestored == true { restored.insert(key) }
         }
     }
 }

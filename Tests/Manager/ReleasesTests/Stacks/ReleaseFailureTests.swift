@@ -74,6 +74,18 @@ import Testing
         #expect(crash == "db exited\n  | deploy again\nCorrect it and \(step).")
     }
 
+    @Test(arguments: [true, false]) func rollbackAfterAMigrationNamesTheSavedData(isSaved: Bool) {
+        var release = StackRelease(stack: "shop", number: 2, reason: "push", at: .zero)
+        release.data = ReleaseData()
+        release.data?.places = [
+            .init(name: "data", title: "data", source: isSaved ? .backup(id: "b") : .unsaved(reason: "off"))
+        ]
+        let text = ReleaseFailure(release: release, changed: [], snapshot: Snapshot(schema: .cluster))
+            .text(of: [Failure("migrate exited")], rollback: .init(origin: 1, migrations: ["shop_migrate"]))
+        #expect(text.contains("any changes by migrate stay"))
+        #expect(text.contains("'clusterctl stack rollback shop --to 1 --with-data'") == isSaved)
+    }
+
     @Test(arguments: [FirstStart.State.running, .failed])
     func automaticRollbackLeavesOnlyAFirstStartThatIsRunning(state: FirstStart.State) async throws {
         let cluster = try await cluster()

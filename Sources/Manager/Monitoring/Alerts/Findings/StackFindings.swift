@@ -20,7 +20,7 @@ enum StackFindings {
             let mixed = snapshot.rollbackWithMixedData(in: release.stack)
             guard
                 time.isRecent(release.endedAt ?? .zero, within: limits.duration(.releaseWindow)) || isPaused
-                    || mixed != nil
+                    || mixed != nil || release.successor == nil && snapshot.isHalfDeployed(release.stack)
             else { continue }
             let repeated = (mixed ?? release).dataRollback.flatMap { $0.phase == .done ? nil : mixed ?? release }
             let alert = Alert(

@@ -20,11 +20,9 @@ enum StackServiceEdit {
         edit: (inout ServiceSpec) -> Void
     ) async throws -> [String] {
         let stack = arguments.positionals[0]
-        if let release = try await session.engine.releases(of: stack).last, release.state == .applying {
-            throw Failure(
-                "release \(release.number) of \(stack) is being rolled out",
-                hint: release.dataRollback == nil
-                    ? "Wait for it, or replace it with 'clusterctl stack rollback \(stack)'." : "Wait for it.")
+        let releases = try await session.engine.releases(of: stack)
+        if let release = releases.last, release.state == .applying {
+            throw Failure("release \(release.number) of \(stack) is being rolled out", hint: releases.waitAdvice)
         }
         var changed: [String] = []
         func change(_ service: Service) async throws {

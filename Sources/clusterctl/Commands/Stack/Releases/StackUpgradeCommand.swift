@@ -43,6 +43,7 @@ enum StackUpgradeCommand: Command {
             await warnOfOmissions(in: upgrade, session)
             return session.console.line("The registries have no newer build for \(stack)")
         }
+        try await session.engine.checkOneTimeServices(in: stack, getting: upgrade.builds)
         var release = upgrade.release
         let check = try await StackCheck.passed(by: release, session.engine) { try release.changes(from: $0) }
         let changes = StackChangesView.namingImages(check.changes, of: release)
