@@ -123,6 +123,36 @@ struct DatabaseCheckTests {
         await node.close()
     }
 
+    @Test(arguments: [true, false]) func olderFilesThatHaveArrivedWithTheDataAreRefused(hasRunHere: Bool) async throws {
+        let node = try await TestNode.open(try TestFolder())
+        let rows = { (volume: String) in node.engine.volumes.local.data(volume) + "/rows" }
+        func install(_ name: String, by operation: String) async throws {
+            var volume = Volume(name: name)
+            volume.arrivedBy = operation
+            try await node.engine.containerVolumes.install(volume, from: nil)
+            try Files.write(rows(name), Array(name.utf8))
+        }
+        for name in ["old", "new"] { try await install(name, by: "restore") }
+        if hasRunHere {
+            try await node.engine.remove(try await node.run(server("db", on: "new", node)), force: true)
+            try await node.engine.containerVolumes.remove("new")
+            try await install("new", by: "second restore")
+            try await node.engine.remove(try await node.run(server("db", on: "new", node)), force: true)
+        }
+        let spec = TaskSpec(containerSpec: ContainerSpec(image: "mysql"))
+        let task = ClusterTask(id: "t", createdAt: .zero, spec: spec, serviceID: "db", serviceName: "db", slot: 1)
+        var back = try server("db", on: "old", node)
+        back.database?.renamedData = .init(of: "new", at: "/var/lib/mysql", by: task)
+        #expect(await refusal(of: back, node).hasPrefix("db would start on older files in the volume old"))
+        back.database?.choices = [.init(of: "new", by: "old", copies: true)]
+        try await node.engine.remove(try await node.run(back), force: true)
+        #expect(try Files.readText(rows("old")) == "new")
+
+        try await install("prepared", by: "restore under a new name")
+        _ = try await node.run(server("db", on: "prepared", node))
+        await node.close()
+    }
+
     @Test func rollbackIsAskedOnceAboutNewerDataThatHasMovedToTheNode() async throws {
         let node = try await TestNode.open(try TestFolder())
         let rows = { (volume: String) in node.engine.volumes.local.data(volume) + "/rows" }

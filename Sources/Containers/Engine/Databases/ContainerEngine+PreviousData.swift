@@ -33,7 +33,7 @@ extension ContainerEngine {
         if let undecided { throw undecided.refusal }
     }
 
-    /// Stands for the last run of a renamed database whose data a move or a restore has brought here. The history lacks that run.
+    /// Stands for the last run of a database whose data a move or a restore has brought here. The history lacks that run.
     private func movedRun(of use: ClusterVolume.Use, before run: DatabaseRun) -> DatabaseRun? {
         let directory = DatabaseDirectory(
             source: use.source, target: use.target, rest: run.directories.first { $0.target == use.target }?.rest ?? [],
@@ -47,7 +47,8 @@ extension ContainerEngine {
         previous.service = String(use.slot.cut(byte: ".").before)
         previous.directories = [directory]
         previous.unmountedDirectory = nil
-        return arrival(of: directory) != nil && databaseHistory.last(like: previous) == nil ? previous : nil
+        previous.arrivals = arrival(of: directory).map { [$0] }
+        return previous.arrivals != nil && databaseHistory.last(like: previous) == nil ? previous : nil
     }
 
     private static func isDecided(_ change: DirectoryChange, for container: ContainerRecord) -> Bool {
@@ -106,14 +107,19 @@ extension ContainerEngine {
             guard NodeVolume.mounting(driver: use?.driver, options: use?.driverOptions) == nil, use?.seed?.image == nil
             else { return nil }
             content = .nothing
-        } else if let present = await entries(of: new, besides: old),
-            present.isEmpty || previous.left.contains(where: { $0.isSame(as: new) && !isRestored($0, after: previous) })
-        {
+        } else if let present = await entries(of: new, besides: old), present.isEmpty || isOlder(new, than: previous) {
             content = present.isEmpty ? .nothing : .olderFiles
         } else {
             return nil
         }
         return DirectoryChange(previous: previous, run: run, old: old, new: new, content: content)
+    }
+
+    /// Whether a database has left a directory. For one that it has left on another node, the only sign is that it came with its data.
+    private func isOlder(_ directory: DatabaseDirectory, than previous: DatabaseRun) -> Bool {
+        if let left = previous.left.first(where: directory.isSame) { return !isRestored(left, after: previous) }
+        guard let operation = arrival(of: directory) else { return false }
+        return previous.arrivals?.contains(operation) == true
     }
 
     /// Whether a restore or a move has replaced a directory that a run has left, and not its current ones, since its server last ran.
@@ -241,6 +247,7 @@ extension ContainerEngine {
     private func remember(_ server: DatabaseServer, at time: Timestamp) async {
         guard var run = DatabaseRun(server, at: time) else { return }
         for index in run.directories.indices { run.directories[index].arrivedBy = arrival(of: run.directories[index]) }
+        run.arrivals = run.directories.compactMap(\.arrivedBy)
         databaseHistory.add(run)
         databaseHistory.noteArrivals(leftBy: server.container, arrival(of:))
         await writeHistory()

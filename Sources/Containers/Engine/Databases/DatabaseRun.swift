@@ -24,6 +24,8 @@ struct DatabaseRun: Codable, Sendable, Equatable {
     var startedAt: Timestamp
     /// The directories that the database has used before. They lack its later writes.
     var left: [DatabaseDirectory] = []
+    /// The moves and restores that have brought its data to this node. They also bring the directories that it has left elsewhere.
+    var arrivals: [String]?
     /// The slot of the renamed service that this one has succeeded.
     var renamedSlot: String?
 
@@ -48,6 +50,8 @@ struct DatabaseRun: Codable, Sendable, Equatable {
             left.insert(directory, at: 0)
         }
         left = left.suffix(Self.leftLimit)
+        let own = arrivals ?? []
+        arrivals = ((earlier.arrivals ?? []).filter { !own.contains($0) } + own).suffix(Self.leftLimit)
     }
 }
 

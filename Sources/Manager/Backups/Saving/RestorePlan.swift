@@ -113,12 +113,19 @@ package struct RestorePlan {
         warnings += placed.saved.filter { placed.isRestored($0) || $0.backupID == backup.id }.flatMap {
             targets.warnings(for: $0, among: restored)
         }
-        warnings += placed.abandoned.map {
+        // On another node, the previous volumes of a task are restored together with its current ones.
+        let filled = operations.flatMap { operation in
+            operation.volumes.compactMap { snapshot.volume($0.name, on: operation.sourceID) }
+        }
+        warnings += placed.abandoned.filter { !filled.contains(where: $0.isOf) }.map {
             "\($0.displayName) is not restored, because \(title.prefix(300)) no longer used it when the backup was made"
         }
         warnOfNewPlaces(in: snapshot)
         warnOfEarlierBackups(in: snapshot)
-        kept = places.filter { record in view.shows(record) && !placed.covering.contains { $0.isOf(record) } }
+        kept = places.filter { record in
+            view.shows(record) && !placed.covering.contains { $0.isOf(record) }
+                && !filled.contains { $0.id == record.id }
+        }
     }
 
     /// Restores these volumes of one backup.

@@ -28,10 +28,8 @@ extension OperationRules {
             record.id == home.id ? backup : snapshot.backups(of: record).last { $0.createdAt <= backup.createdAt }
         }
         let without = group.records.filter { record in !backups.contains { $0.volume.name == record.volume.name } }
-        let loadsDump = { (record: ClusterVolume) in
-            record.slotsAndOwner.contains { snapshot.service(usingSlot: $0)?.spec.loadCommand != nil }
-        }
-        guard without.allSatisfy(loadsDump) || request.allowsEmpty == true else {
+        let loadsDump = { (slot: String) in snapshot.service(usingSlot: slot)?.spec.loadCommand != nil }
+        guard without.allSatisfy({ $0.slotsAndOwner.contains(where: loadsDump) }) || request.allowsEmpty == true else {
             throw Refusal(
                 .invalid,
                 "its tasks also use the volume \(VolumeWait.names(without)), which has no backup. With --empty they start without it"
@@ -102,16 +100,13 @@ extension OperationRules {
     private func replace(_ record: ClusterVolume, on node: Node, by backup: VolumeBackup) throws -> VolumeOperation {
         let group = VolumeGroup(of: [record], on: node.id, view.snapshot)
         try checkRights(for: group)
+        let name = record.volume.name
         guard record.volume.mounting == nil else {
             throw Refusal(
-                .invalid,
-                "the volume \(record.volume.name) on \(record.hostname) has the driver \(record.volume.driver). Use --as"
-            )
+                .invalid, "the volume \(name) on \(record.hostname) has the driver \(record.volume.driver). Use --as")
         }
         try checkTarget(node, for: record.volume)
-        let others = view.snapshot.volumes(onNode: node.id).filter {
-            !Files.isWithin($0.volume.name, record.volume.name)
-        }
+        let others = view.snapshot.volumes(onNode: node.id).filter { !Files.isWithin($0.volume.name, name) }
         if let sharing = sharing(of: record) {
             throw Refusal(.invalid, "\(sharing). 'clusterctl backup restore --as' restores it under a new name")
         }
@@ -168,7 +163,8 @@ extension OperationRules {
 
     private func checkTarget(_ node: Node, for volume: NodeVolume) throws {
         let host = node.description.hostname
-        guard node.status.state == .ready else { throw Refusal(.invalid, "\(host) is not ready") }
+        let advice = "Once 'clusterctl node ls' shows it as down, a restore that names no node goes to another one"
+        guard node.status.state == .ready else { throw Refusal(.invalid, "\(host) is not ready. \(advice)") }
         guard node.takesVolumeOrders else {
             throw Refusal(.invalid, "\(host) runs an earlier version of clusterd. Upgrade it first")
         }

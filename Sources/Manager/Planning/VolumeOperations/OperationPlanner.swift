@@ -176,6 +176,7 @@ enum OperationPlanner {
                 arrived.volume.size = arrived.volume.size ?? record.volume.size
                 arrived.uses = record.uses ?? arrived.uses
                 arrived.loads = record.loads ?? arrived.loads
+                arrived.replacements = record.replacements?.filter { $0.usedAt == nil } ?? arrived.replacements
                 if arrived.volume.isFolder { arrived.volume.labels = record.volume.labels }
                 draft.put(volume: arrived)
                 RecoveryPlanner.noteArrival(of: record, on: arrived.hostname, &draft)

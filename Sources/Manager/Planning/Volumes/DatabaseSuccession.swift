@@ -27,8 +27,10 @@ package enum DatabaseSuccession {
         let choices = records.filter { $0.nodeID == nodeID && task.volumeLimit?.team.mayMount($0.volume) ?? true }
             .flatMap { $0.replacements ?? [] }.filter { $0.usedAt == nil }
         let renamed = isDatabase ? RenamedDatabase(for: task, of: service, snapshot) : nil
+        let changes = isDatabase ? DataChange.all(of: task, snapshot) : []
+        let changed = changes.first { $0.record.nodeID == nodeID && task.keepsDatabase(at: $0.use.target) }
         task.changeData { data in
-            data.renamedData = renamed?.record.nodeID == nodeID ? renamed?.use : nil
+            data.renamedData = renamed?.record.nodeID == nodeID ? renamed?.use : changed?.use
             data.choices = choices.isEmpty ? nil : choices.suffix(choiceLimit)
             data.guardsFirstStart = isGuarded ? true : nil
             data.acceptsAnyData = isRollingBackByRule(service, snapshot) ? true : nil

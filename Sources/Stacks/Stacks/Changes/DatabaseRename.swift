@@ -23,18 +23,23 @@ struct DatabaseRename {
         self.next = next
     }
 
-    /// Nil if a user has chosen, if the old service has no data, or if the new volume has files from somewhere else.
+    /// Nil if a user has made a choice that can be carried out, if the old service has no data, or if the new volume has files from somewhere else.
     func refusal(among volumes: [VolumeSummary]) -> Failure? {
-        let choices = volumes.filter { $0.name == previous }.compactMap(\.choices)
+        let used = volumes.filter { $0.name == previous && $0.choices != nil }
+        let choice = used.flatMap { $0.choices ?? [] }.last { $0.next == next }
         let existing = volumes.filter { $0.name == next }
-        let hasOlderFiles = existing.contains { $0.slots.contains { $0.hasPrefix(bytes: new.lowercased() + ".") } }
-        guard !choices.isEmpty, !choices.joined().contains(where: { $0.next == next }),
-            existing.isEmpty || hasOlderFiles
+        let older = existing.filter { $0.slots.contains { $0.hasPrefix(bytes: new.lowercased() + ".") } }
+        // The new task stays on the node of its older files, and a copy needs both volumes on one node.
+        let otherNode = older.contains { own in used.contains { $0.nodeID == own.nodeID } } ? nil : older.first?.node
+        guard !used.isEmpty, existing.isEmpty || !older.isEmpty,
+            choice == nil || choice?.copies == true && otherNode != nil
         else { return nil }
-        let words = [previous, next].map { $0.contains(byte: " ") ? "\"\($0)\"" : $0 }.joined(separator: " ")
+        let names = [previous, next].map { $0.contains(byte: " ") ? "\"\($0)\"" : $0 }
+        let words = names.joined(separator: " ")
+        let move = otherNode.map { "'clusterctl volume move \(names[0]) \($0)' and " } ?? ""
         return Failure(
-            "\(new) would start \(hasOlderFiles ? "on older files" : "empty") in \(next), while the data of \(old) is in \(previous). "
-                + "To take the data along, run 'clusterctl volume replace --copy \(words)'. To go on without it, run "
+            "\(new) would start \(older.isEmpty ? "empty" : "on older files") in \(next), while the data of \(old) is in \(previous). "
+                + "To take the data along, run \(move)'clusterctl volume replace --copy \(words)'. To go on without it, run "
                 + "'clusterctl volume replace --empty \(words)'",
             hint: "Then run the command again. Nothing was changed in the cluster.")
     }

@@ -18,7 +18,7 @@ public struct TaskData: Codable, Sendable, Equatable {
     public var acceptsAnyData: Bool?
     /// For a database of a stack: the services that belong to the stack. It may be one of the others under a new name.
     public var stackServices: [String]?
-    /// For a new database of a stack: where one that has left the stack has kept its data.
+    /// For a new database of a stack: where one that has left the stack has kept its data. Otherwise, a mount that it has changed.
     public var renamedData: ClusterVolume.Use?
     /// The name in its slot's `SlotHostname`. Only nodes with `DispatchLevel.hostnames` get one.
     public var hostname: String?

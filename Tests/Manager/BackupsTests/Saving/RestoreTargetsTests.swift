@@ -205,6 +205,23 @@ import Testing
         #expect(summaries.last?.warnings?.map { $0.hasPrefix("old is not restored") } == [true])
     }
 
+    @Test func previousVolumeThatGoesToAnotherNodeIsNotCalledUnrestored() async throws {
+        var cluster = try await cluster(now: FolderWorld.mounts(["new:/v0"]))
+        try await cluster.run()
+        try cluster.world.change(Service.self, "shop_db") { $0.spec.taskTemplate.placement = nil }
+        try cluster.world.change(Node.self, "node1") { $0.status.state = .unknown }
+        let plan = { (cluster: BackedUpCluster) in try RestorePlan(shop, from: nil, OperationRequest(), rules(cluster))
+        }
+        let refusal = #expect(throws: Refusal.self) { try plan(cluster) }
+        #expect(
+            refusal?.description.hasPrefix("node1 is not ready. Once 'clusterctl node ls' shows it as down") == true)
+
+        try cluster.world.change(Node.self, "node1") { $0.status.state = .down }
+        let summaries = summaries(try plan(cluster), cluster)
+        #expect(summaries.map(\.volumes) == [["new", "old"]])
+        #expect(summaries.last?.warnings?.contains { $0.contains("is not restored") } != true)
+    }
+
     @Test func backupOfASharedVolumeFollowsEachServiceToItsNode() async throws {
         var cluster = try BackedUpCluster()
         for (name, stack) in [("shop_web", "shop"), ("gallery_viewer", "gallery")] {
