@@ -100,7 +100,10 @@ package enum VolumeBinder {
 
     /// Notes in the records through which mounts a running task has its data. `DataChange` compares later tasks with that.
     private static func noteUses(of task: ClusterTask, on node: Node, _ draft: inout Draft) {
-        guard draft.folders != .ignored, task.slot != nil, task.jobIteration == nil else { return }
+        // The slot of a one-time command never runs again, so its use would outlast that of the data's owner.
+        guard draft.folders != .ignored, task.slot != nil, task.jobIteration == nil,
+            task.labels?[LifetimeLabel.command] == nil
+        else { return }
         let records = draft.snapshot.volumes(boundTo: task.slotName)
         guard !records.isEmpty else { return }
         let places = task.dataMounts(nodeID: node.id, node.description)

@@ -78,6 +78,14 @@ struct DataChangeTests {
         #expect(DataChange.all(of: next, test.world.snapshot).map { $0.warning != nil } == [true])
     }
 
+    @Test func oneTimeCommandIsNoUserOfTheData() throws {
+        var test = try running(with: "old")
+        try test.add("db-run", ["old:/data"], labels: [LifetimeLabel.command: "true"], on: "node2")
+        try test.settle()
+        try #require(test.world.nodes("db-run") == ["node2"])
+        #expect(test.world.snapshot.volume("old", on: "node2")?.uses?.map(\.slot) == ["db.1"])
+    }
+
     @Test func chosenCopyThatIsImpossibleIsRefusedWithTheReason() throws {
         var test = try running(with: "/srv/db")
         try choose(VolumeReplacement(of: "/srv/db", by: "/srv/db/new", copies: true), &test)
