@@ -58,7 +58,7 @@ struct BuildSources {
         return known.first { $0.hasPrefix(bytes: content + ".") } ?? "\(content).\(metadata)"
     }
 
-    /// Of the mode, only the executable bit counts. The others depend on the umask of the checkout.
+    /// Only the executable bit of the mode counts. The others depend on the umask of the checkout.
     private func digest(_ describe: (File) throws -> String) rethrows -> String {
         var hasher = Digest.SHA256Hasher()
         for text in settings { hasher.update(Array("\(text.utf8.count) \(text)".utf8)) }

@@ -10,7 +10,7 @@ struct FileManifest: Codable, Sendable, Equatable {
         let mode: UInt32
         let user: UInt32
         let group: UInt32
-        /// Of a file's bytes or a link's target; empty for other types.
+        /// The digest of a file's bytes or a link's target; empty for other types.
         let digest: String
 
         var type: UInt32 { mode & S_IFMT }
@@ -26,7 +26,7 @@ struct FileManifest: Codable, Sendable, Equatable {
         static let entries = 1_000_000
     }
 
-    /// By their relative paths. The directory itself has the empty path.
+    /// The entries, by their relative paths. The directory itself has the empty path.
     var entries: [[UInt8]: Entry] = [:]
 
     init() {}
@@ -45,7 +45,7 @@ struct FileManifest: Codable, Sendable, Equatable {
     /// Sorted, so that a directory comes before its members.
     var paths: [[UInt8]] { entries.keys.sorted { $0.lexicographicallyPrecedes($1) } }
 
-    /// The same for two directories with the same names and content, whatever their owners and modes are.
+    /// A digest that is equal for two directories with the same names and content, whatever their owners and modes are.
     var contentDigest: String {
         var hasher = Digest.SHA256Hasher()
         for path in paths where !path.isEmpty {

@@ -11,7 +11,7 @@ package struct RestorePlan {
     /// What the restore of a stack or a service does with the rows of one backup.
     private struct Placing {
         let saved: [VolumeBackup]
-        /// With the names and nodes of the places that they fill.
+        /// The backups, with the names and nodes of the places that they fill.
         let restored: [VolumeBackup]
         let abandoned: [VolumeBackup]
 

@@ -3,14 +3,14 @@ import Platform
 
 /// The files and variables that a project was read from. They suffice to read it again with other variables, on any machine.
 ///
-/// Of `.env` files it has only the lines that the project uses. It does not have the content of secrets, configs or mounts.
+/// It has only those lines of `.env` files that the project uses. It does not have the content of secrets, configs or mounts.
 public struct ProjectInputs: Codable, Sendable, Equatable {
     /// The most bytes of the files. A larger project has no inputs.
     static let limit = 4 << 20
 
     let folder: String
     let request: Project.Request
-    /// By their absolute paths.
+    /// The contents of the files, by their absolute paths.
     var files: [String: Base64Bytes] = [:]
     /// The paths of optional files that did not exist.
     var absentFiles: [String] = []

@@ -35,7 +35,7 @@ public struct StackOverride: Codable, Sendable, Equatable {
         public let service: String
         /// The keys below the service, such as `environment` and `MODE`.
         public let path: [String]
-        /// With its variables.
+        /// The text as written, with its variables.
         public let value: String
 
         enum CodingKeys: String, CodingKey {
@@ -58,7 +58,7 @@ public struct StackOverride: Codable, Sendable, Equatable {
     public private(set) var revision = 0
     /// The images that it sets, by the names of the services.
     var replacements: [String: Replacement] = [:]
-    /// By the IDs of the leaves; nil if an earlier version has written the override. Needs `CommandLevel.variableUse`.
+    /// The hidden values, by the IDs of the leaves; nil if an earlier version has written the override. Needs `CommandLevel.variableUse`.
     var originals: [String: Original]?
     /// Whether the user has just changed it. It is not stored, and neither are the next two.
     private(set) var isEdited = false

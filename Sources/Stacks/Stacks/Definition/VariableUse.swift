@@ -22,7 +22,7 @@ package struct VariableUse: Codable, Sendable, Equatable {
     private var names: [String] = []
     /// Whether it also reads any other variable, as a project without Compose files does.
     var readsAll = false
-    /// By the names of all variables that were stored.
+    /// The digests of all stored variables, by their names.
     private var digests: [String: String]
     /// See `Status.overridden`; sorted.
     var overridden: [String] = []

@@ -17,7 +17,7 @@ import Platform
 /// | restore from a backup | runs, unless it was `withheld` or restored. It then returns as in a rollback |
 package struct OneTimeServices {
     private let present: [String: Service]
-    /// By the IDs of the services, the oldest first.
+    /// The tasks of each service ID, the oldest first.
     private let tasks: [String: [ClusterTask]]
 
     /// - Parameter tasks: of these services, including the ones that have ended.

@@ -5,7 +5,7 @@ import Store
 
 /// What can be seen of a stack in the cluster at one moment.
 struct StackView {
-    /// By the full names of the services.
+    /// The definitions, by the full names of the services.
     private(set) var specs: [String: ServiceSpec] = [:]
     private(set) var values = StackValues()
     /// The services that have a running task with their current image, by their names in the files.
