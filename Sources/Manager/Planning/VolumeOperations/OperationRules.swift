@@ -270,7 +270,12 @@ package struct OperationRules {
 
     func refuseBusy(_ names: [String], on nodeID: String) throws(Refusal) {
         for operation in snapshot.operations where snapshot.awaits(nodeID, in: operation) {
-            if let name = names.first(where: { operation.concerns($0, on: nodeID) }) { throw Self.busy(name) }
+            // A directory contains those below it. The operation that came second would find its path taken.
+            let busy = operation.volumes.first { volume in
+                operation.concerns(volume.name, on: nodeID)
+                    && names.contains { volume.isFolder ? FolderPath.overlap($0, volume.name) : $0 == volume.name }
+            }
+            if let busy { throw Self.busy(busy.name) }
         }
     }
 

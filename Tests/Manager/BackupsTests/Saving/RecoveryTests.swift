@@ -65,6 +65,19 @@ import Testing
         #expect(cluster.world.nodes("db") == ["new-other"])
     }
 
+    @Test func directoryIsNotRestoredBesideOneThatItOverlaps() throws {
+        var cluster = try BackedUpCluster()
+        let operation = VolumeOperation(
+            id: "first", .recovery(backups: [:]), [NodeVolume(folder: "/srv/media", .directory)], from: "node1",
+            to: "node3", at: cluster.world.now)
+        try cluster.world.commit { try $0.put(operation) }
+        let rules = OperationRules(view: AccessView(whole: cluster.world.snapshot), now: cluster.world.now)
+        for path in ["/srv", "/srv/media", "/srv/media/albums"] {
+            #expect(throws: Refusal.self) { try rules.refuseBusy([path], on: "node3") }
+        }
+        try rules.refuseBusy(["/srv/media2", "srv"], on: "node3")
+    }
+
     @Test func volumeWaitsForItsHostNameIfAsked() async throws {
         var cluster = try BackedUpCluster()
         try await cluster.recover(on: "node1", sameHosts: true)
