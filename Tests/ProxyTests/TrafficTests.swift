@@ -9,9 +9,10 @@ import Testing
     private static let logLine = "1700000000.042 b0:s1:web 2.t1.80 200 512 7 192.0.2.9 GET /a shop.test"
 
     /// A line of `show stat` for the backend `b0`.
-    private static func statistics(_ name: String, requests: Int, errors: Int) -> String {
+    private static func statistics(_ name: String, requests: Int, errors: Int, resets: Int = 0) -> String {
         var fields = ["b0", name] + [String](repeating: "", count: 70)
         (fields[4], fields[7], fields[43], fields[60]) = ("1", "\(requests)", "\(errors)", "12")
+        (fields[11], fields[14]) = ("\(resets)", "\(min(resets, 1))")
         return fields.joined(separator: ",") + "\n"
     }
 
@@ -22,6 +23,14 @@ import Testing
         #expect([record.method, record.host, record.path] == ["GET", "shop.test", "/a"])
         #expect(record.status == 200 && record.bytes == 512 && record.milliseconds == 7)
         #expect(AccessLog.record("[WARNING] Proxy b0 stopped (cumulated conns: FE: 0, BE: 0).") == nil)
+    }
+
+    @Test func aRequestThatWasResetIsAnError() throws {
+        let record = try #require(AccessLog.record(Self.logLine.replacing(" 200 ", with: " -1/PD ")))
+        #expect(record.status == 502 && record.cause?.hasSuffix("was reset") == true)
+        #expect(AccessLog.record(Self.logLine.replacing(" 200 ", with: " -1/CD "))?.status == nil)
+        let text = ["1.t1.80", "BACKEND"].map { Self.statistics($0, requests: 9, errors: 1, resets: 3) }.joined()
+        #expect(StatisticsRow.read(text).map(\.errors) == [4, 4])
     }
 
     @Test func countersAddUpAcrossAReload() {

@@ -99,7 +99,7 @@ struct Backend {
         lines +=
             profile.isPassthrough
             ? ["mode tcp"] : admission(listeners) + rewriting + (profile.sleep?.lines(of: name) ?? []) + choice
-        if !profile.isPassthrough { lines.append(StreamCounts.rule(for: options)) }
+        if !profile.isPassthrough { lines += unanswered + [StreamCounts.rule(for: options)] }
         lines += servers.map { "server \($0.name) \(definition(of: $0))" }
         let users = (options.login?.users ?? []).filter { !Self.needsScript($0) }.map {
             "user \(HAProxyWord.literal($0.name)) password \(HAProxyWord.literal($0.value))"
@@ -203,6 +203,16 @@ struct Backend {
         }
         return lines + LoginRules(backend: name, options: options).cacheRules
             + (options.compresses == true ? ["compression algo gzip", "compression type \(Self.compressedTypes)"] : [])
+    }
+
+    /// The rules that log and count a request that HAProxy resets, because its task closed the connection without a response.
+    private var unanswered: [String] {
+        // A timeout looks like a closed connection, so the rules stop waiting shortly before it.
+        let milliseconds = (profile.options.timeout ?? SharedSections.responseSeconds) * 1000 - 100
+        return [
+            "tcp-response inspect-delay \(milliseconds)ms",
+            "tcp-response content lua.deny_unanswered unless { http_first_req } || { status -m found }",
+        ]
     }
 
     /// The rules that choose a certain task.

@@ -11,6 +11,8 @@ struct SharedSections: Equatable {
     static let isProbe = "{ var(txn.probe) -m found }"
     /// The first of the descriptors that HAProxy inherits: HTTP and HTTPS for IPv4, then the same for IPv6.
     static let firstDescriptor: Int32 = 3
+    /// How long a task may take to respond, unless its route has a timeout.
+    static let responseSeconds = 300
 
     private static let pages = [
         (400, "Bad Request"), (403, "Forbidden"), (404, "Not Found: no service has this host name and path"),
@@ -88,7 +90,8 @@ struct SharedSections: Equatable {
             [
                 "mode http", "balance roundrobin", "option http-no-delay", "option idle-close-on-response",
                 "option redispatch 1", "retries 3", "timeout connect 2s",
-                "timeout client 60s", "timeout http-request 30s", "timeout http-keep-alive 75s", "timeout server 300s",
+                "timeout client 60s", "timeout http-request 30s", "timeout http-keep-alive 75s",
+                "timeout server \(Self.responseSeconds)s",
                 "timeout tunnel 1h",
                 // Requests to a task on a lost node end after 15 s, however long the task may be silent.
                 "option srvtcpka", "srvtcpka-idle 5s", "srvtcpka-intvl 2s", "srvtcpka-cnt 5",

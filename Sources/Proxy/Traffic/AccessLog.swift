@@ -40,7 +40,10 @@ public struct AccessLog: Sendable {
         "502/PH": "the answer is no valid HTTP, or has more than 1,000 headers or 59 KB of them",
         "502/SH": "the task closed the connection without an answer", "503/SC": "no task accepted the connection",
         "503/sC": "no task accepted the connection in time", "504/sH": "the task did not answer in time",
+        reset: "the task closed the connection without a valid response, and the request was reset",
     ]
+    /// The status and termination state of a request that `unanswered.lua` has ended.
+    private static let reset = "-1/PD"
 
     let path: String
 
@@ -177,9 +180,8 @@ public struct AccessLog: Sendable {
         if Backend.Server.taskID(in: fields[2]) != nil, let port = fields[2].lastIndex(byte: ".") {
             record.task = "\(record.service).\(fields[2][..<port])"
         }
-        let (status, end) = fields[3].cut(byte: "/")
-        record.status = Int(status).flatMap { $0 > 0 ? $0 : nil }
-        record.cause = causes["\(status)/\(end ?? "")"]
+        record.status = fields[3] == reset ? 502 : Int(fields[3].cut(byte: "/").before).flatMap { $0 > 0 ? $0 : nil }
+        record.cause = causes[fields[3]]
         (record.bytes, record.milliseconds) = (Int64(fields[4]) ?? 0, Int64(fields[5]) ?? 0)
         (record.client, record.method, record.path) = (fields[6], fields[7], fields[8] == "-" ? "" : fields[8])
         record.host = fields.count > 9 && fields[9] != "-" ? fields[9] : ""

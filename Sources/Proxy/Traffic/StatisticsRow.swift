@@ -2,10 +2,10 @@ import Platform
 
 /// The counters of a backend or a server, from one line of HAProxy's `show stat`.
 struct StatisticsRow: Equatable {
-    /// The places of `scur`, `stot`, `econ`, `eresp`, `hrsp_5xx` and `rtime`. HAProxy only ever appends columns.
-    private static let (runningColumn, requestColumn, errorColumns, serverErrorColumn, timeColumn) = (
-        4, 7, [13, 14], 43, 60
-    )
+    /// The places of `scur`, `stot`, `hrsp_5xx` and `rtime`. HAProxy only ever appends columns.
+    private static let (runningColumn, requestColumn, serverErrorColumn, timeColumn) = (4, 7, 43, 60)
+    /// The places of `dresp`, which counts the requests that `unanswered.lua` has ended, `econ` and `eresp`.
+    private static let (resetColumn, failedConnectionColumn, failedResponseColumn) = (11, 13, 14)
 
     let backend: String
     /// Nil for the backend as a whole.
@@ -28,8 +28,11 @@ struct StatisticsRow: Equatable {
             guard fields.count > timeColumn else { return nil }
             let number = { (column: Int) in max(0, Int64(Substring(fields[column])) ?? 0) }
             let name = String(Substring(fields[1]))
-            // A backend counts the proxy's own 502 to 504 too. A server has them as failed connections and answers.
-            let failures = name == "BACKEND" ? 0 : errorColumns.map(number).reduce(0, &+)
+            // A backend counts the proxy's own 502 to 504 too. A server has them as failed connections and responses,
+            // and the latter can include its reset requests.
+            let resets = number(resetColumn)
+            let failures =
+                name == "BACKEND" ? resets : number(failedConnectionColumn) &+ max(resets, number(failedResponseColumn))
             return StatisticsRow(
                 backend: String(Substring(fields[0])), server: name == "BACKEND" ? nil : name,
                 running: number(runningColumn), requests: number(requestColumn),

@@ -82,7 +82,8 @@ struct TrafficMeter {
                 name: "martlet_route_requests_total", help: "Requests of a route that this node's proxy has served.",
                 isCounter: true, values: series.map { ($0.labels, Double($0.count.requests)) }),
             MetricFamily(
-                name: "martlet_route_errors_total", help: "Those of them that were answered with a status from 500 up.",
+                name: "martlet_route_errors_total",
+                help: "Those with a status of 500 or higher, or whose task closed the connection.",
                 isCounter: true, values: series.map { ($0.labels, Double($0.count.errors)) }),
             MetricFamily(
                 name: "martlet_route_latency_seconds",
