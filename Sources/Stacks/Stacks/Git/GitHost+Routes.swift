@@ -10,7 +10,7 @@ extension GitHost {
     /// The last line of the answer to a rebuild that has succeeded. Other lines are for the user.
     package static let successMark = "\u{4}ok"
 
-    private static let receivePack = [
+    static let receivePack = [
         "git", "-c", "receive.fsckObjects=true", "-c", "receive.maxInputSize=\(GitRepository.packLimit)", "-c",
         "receive.shallowUpdate=true", "-c", "receive.advertisePushOptions=true",
         "-c", "receive.denyDeleteCurrent=ignore", "-c", "gc.autoDetach=false", "receive-pack",
@@ -173,9 +173,7 @@ extension GitHost {
         Task {
             do {
                 let status = try await exclusively(turn ?? stack) {
-                    var report = words.starts(with: Self.receivePack) ? PushReport() : nil
-                    return try await runChild(words, for: stack, as: caller, upstream: upstream, input: input) { raw in
-                        let piece = report?.feed(raw) ?? raw
+                    try await runChild(words, for: stack, as: caller, upstream: upstream, input: input) { piece in
                         if !piece.isEmpty, case .dropped = continuation.yield(piece) {
                             continuation.finish(throwing: Failure("the client is too slow"))
                         }

@@ -181,6 +181,7 @@ package final class GitHost: Sendable {
     ) async throws -> ExitStatus {
         let id = Identifier.randomHex(bytes: 6)
         let (work, socket) = ("\(directory)/work/\(id)", "\(runDirectory)/git/\(id)")
+        let accepted = socket + ".accepted"
         try Files.createDirectories(work, mode: 0o700)
         try Files.createDirectories(Files.parent(of: socket), mode: 0o700)
         try Files.write(work + "/pre-receive", Array(Self.hook.utf8), mode: 0o700)
@@ -200,7 +201,7 @@ package final class GitHost: Sendable {
         var command = ChildProcess.Command(words[0], Array(words.dropFirst()), workingDirectory: work)
         command.environment = environment.merging([
             "CLUSTER_HOST": "unix://\(socket)", "MARTLET_STACK": stack, "GIT_DIR": repository(of: stack).path,
-            "TMPDIR": work, "HOME": work,
+            "TMPDIR": work, "HOME": work, "MARTLET_ACCEPTED": accepted,
             "GIT_CONFIG_COUNT": "1", "GIT_CONFIG_KEY_0": "core.hooksPath", "GIT_CONFIG_VALUE_0": work,
         ]) { $1 }
         let remote = try upstream.map(remote)
@@ -210,11 +211,12 @@ package final class GitHost: Sendable {
         let result: Result<ExitStatus, any Error>
         do {
             try server.listen(on: .unix(socket), mode: 0o600)
-            result = .success(try await converse(with: command, input: input, output: output))
+            var report = words.starts(with: Self.receivePack) ? PushReport { Files.exists(accepted) } : nil
+            result = .success(try await converse(with: command, input: input) { output(report?.feed($0) ?? $0) })
         } catch { result = .failure(error) }
         await server.shutdown(within: Limits.shutdown)
         try? await runOnThread(named: "git") {
-            try? Files.unlink(socket)
+            for path in [socket, accepted] { try? Files.unlink(path) }
             try Files.remove(work)
         }
         return try result.get()
@@ -256,8 +258,14 @@ package final class GitHost: Sendable {
         .conflict, "a later push takes over. This release goes on until that one replaces it")
 
     /// Git 2.39 aborts a checkout with the list of shallow commits that it gives to hooks. A checkout needs no history.
-    private static let hook =
-        "#!/bin/sh\nexport MARTLET_SHALLOW=${GIT_SHALLOW_FILE:+1}\nunset GIT_SHALLOW_FILE\nexec clusterctl git deploy --hook -- \"$MARTLET_STACK\"\n"
+    private static let hook = """
+        #!/bin/sh
+        export MARTLET_SHALLOW=${GIT_SHALLOW_FILE:+1}
+        unset GIT_SHALLOW_FILE
+        clusterctl git deploy --hook -- "$MARTLET_STACK" || exit
+        touch "$MARTLET_ACCEPTED" || true
+
+        """
 
     /// The environment of children. `clusterctl` is looked for beside the daemon first.
     var environment: [String: String] {

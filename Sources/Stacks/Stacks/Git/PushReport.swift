@@ -2,23 +2,23 @@
 ///
 /// Git writes to the repository after the hook has deployed. The repository is only a cache, so that failure must not refuse the push.
 struct PushReport {
-    /// The beginnings of the reasons that git gives only after the hook has succeeded.
-    private static let storageFailures = [
-        "unable to migrate objects", "failed to update ref", "failed to delete", "atomic transaction failed",
-    ]
     private static let dataBand: UInt8 = 1
 
+    /// Whether the hook has accepted the push. The reasons that git gives differ between its versions.
+    private let isAccepted: () -> Bool
     /// An incomplete packet, of less than 64 KiB.
     private var rest: [UInt8] = []
+
+    init(isAccepted: @escaping () -> Bool) { self.isAccepted = isAccepted }
 
     /// Takes a piece of git's output, and returns the packets that are complete. Other data passes unchanged.
     mutating func feed(_ piece: [UInt8]) -> [UInt8] {
         var input = (rest + piece)[...]
         defer { rest = Array(input) }
         return Self.rewrite(&input) { packet in
-            guard packet.first == Self.dataBand else { return Self.corrected(packet) }
+            guard packet.first == Self.dataBand else { return corrected(packet) }
             var inner = packet.dropFirst()
-            let lines = Self.rewrite(&inner, by: Self.corrected)
+            let lines = Self.rewrite(&inner, by: corrected)
             return [Self.dataBand] + lines + Array(inner)
         }
     }
@@ -43,11 +43,9 @@ struct PushReport {
     }
 
     /// Turns `ng REF REASON` into `ok REF` if only the storage has failed.
-    private static func corrected(_ line: ArraySlice<UInt8>) -> [UInt8] {
+    private func corrected(_ line: ArraySlice<UInt8>) -> [UInt8] {
         let words = line.split(separator: UInt8(ascii: " "), maxSplits: 2)
-        guard words.count == 3, words[0].elementsEqual("ng".utf8),
-            storageFailures.contains(where: { words[2].starts(with: $0.utf8) })
-        else { return Array(line) }
+        guard words.count == 3, words[0].elementsEqual("ng".utf8), isAccepted() else { return Array(line) }
         return Array("ok ".utf8) + Array(words[1]) + Array("\n".utf8)
     }
 }
