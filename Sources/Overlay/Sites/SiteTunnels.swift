@@ -207,7 +207,11 @@ public actor SiteTunnels {
 
     private func describe(_ flaw: SiteLinks.Flaw) -> String {
         switch flaw {
-        case .cutOff: "no tunnel to a manager works. \(Self.advice(port: settings.port))"
+        case .cutOff:
+            "no tunnel to a manager works. \(Self.advice(port: settings.port))"
+                + (links.endpoints.values.contains { $0.hasPrefix("[") }
+                    ? ". Newer versions of wireguard-go fail with peers of both IP versions: see 'Tested versions' in the manual"
+                    : "")
         case .notEncrypted:
             "its traffic to a node with another \(Node.siteLabel) is not encrypted, because no tunnel has worked yet. Open UDP port "
                 + "\(settings.port) between them"
