@@ -28,7 +28,8 @@ struct ClientAddressTests {
     /// Connects by TCP and by UDP, which must give the same response.
     private func ask(_ address: IPv4Address, from namespace: NetworkNamespace) throws -> String {
         let response = try TestClient.askTCP(address, TwoHosts.published, in: namespace)
-        #expect(try TestClient.askUDP(address, TwoHosts.published, in: namespace) == response)
+        let datagram = try TestClient.askUDP(address, TwoHosts.published, in: namespace)
+        #expect(datagram == response)
         return response
     }
 

@@ -120,11 +120,18 @@ enum TestClient {
     }
 
     /// One datagram there and one back on a socket of its own.
+    ///
+    /// A busy kernel may drop a datagram or an ICMP error. Each further attempt is a new flow, so rules that lose the first datagram
+    /// of a flow still fail.
     static func askUDP(
         _ address: IPv4Address, _ port: UInt16 = 80, in namespace: NetworkNamespace, milliseconds: Int = patience
     ) throws -> String {
-        let client = try DatagramClient(to: address, port, in: namespace, milliseconds: milliseconds)
-        return try client.ask()
+        let wait = min(milliseconds, 10_000)
+        let client = try DatagramClient(to: address, port, in: namespace, milliseconds: wait)
+        let response = try client.ask()
+        guard response == "error \(EAGAIN)", wait < milliseconds else { return response }
+        print("a datagram to \(address):\(port) got no response, and is sent again")
+        return try askUDP(address, port, in: namespace, milliseconds: milliseconds - wait)
     }
 
     fileprivate static func receive(_ descriptor: Int32) -> String {
