@@ -17,6 +17,8 @@ final class BareNetworking: TaskNetworking {
     let applied = Mutex<[UInt64]>([])
     /// The tasks that get traffic in the last state.
     let ready = Mutex<[String]>([])
+    /// The token of each call of `openDiscovery`.
+    let tokens = Mutex<[String]>([])
 
     init(folder: String) throws {
         self.folder = folder
@@ -28,6 +30,10 @@ final class BareNetworking: TaskNetworking {
     func apply(_ state: NetworkState) async throws {
         applied.withLock { $0.append(state.revision) }
         ready.withLock { $0 = state.networks.flatMap(\.endpoints).filter(\.isReady).map(\.taskID) }
+    }
+
+    func openDiscovery(for task: TaskCaller, token: String, sandboxID: String, path: String) async throws {
+        tokens.withLock { $0.append(token) }
     }
 
     func beginAnew() async { applied.withLock { $0.append(0) } }

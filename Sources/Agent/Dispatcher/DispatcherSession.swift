@@ -65,6 +65,8 @@ public actor DispatcherSession {
     private var sequence: UInt64?
     /// Features of the manager that has this node registered, or had it last.
     public private(set) var features: DispatchFeatures = []
+    /// The `DispatchLevel` of the manager of the last session.
+    public private(set) var level = 0
     /// Revision of the network state that the manager was told of last.
     private var acknowledged: UInt64?
     /// The networks at the registration, until the first assignments have come.
@@ -206,6 +208,7 @@ public actor DispatcherSession {
         await worker.noteRegistration(on: machineMarks())
         self.connection = connection
         features = session.features ?? []
+        level = session.level ?? 0
         if message.isStopping == true || message.isShuttingDown == true { confirmStop() }
         heartbeatPeriod = .nanoseconds(max(50_000_000, session.heartbeatPeriodNanoseconds))
         await remember(session.managers)

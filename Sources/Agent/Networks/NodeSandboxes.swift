@@ -8,11 +8,13 @@ import Platform
 public actor NodeSandboxes: TaskNetworking {
     private let network: NodeNetwork
     private let resolver: ResolverClient
+    private let discovery: any TaskDiscovery
     private let log = Logger("agent.network")
     private let names = ToldNames()
 
     /// - Parameter resolver: one whose process runs, or is started when it is asked.
-    public init(network: NodeNetwork, resolver: ResolverClient) {
+    public init(network: NodeNetwork, resolver: ResolverClient, discovery: any TaskDiscovery) {
+        self.discovery = discovery
         self.network = network
         self.resolver = resolver
     }
@@ -64,8 +66,15 @@ public actor NodeSandboxes: TaskNetworking {
         return network
     }
 
+    /// Opens the socket. While the daemon restarts, new connections to it wait.
+    public func openDiscovery(for task: TaskCaller, token: String, sandboxID: String, path: String) async throws {
+        try await discovery.open(for: task, token: token, in: path)
+        try await network.waitForListener(on: DiscoveryLabel.port, in: sandboxID)
+    }
+
     /// Takes the task's sandbox and its names away.
     public func detach(_ taskID: String) async throws {
+        await discovery.close(taskID)
         // The resolver's sockets hold the namespace: they go first.
         try await resolver.removeSandbox(id: taskID)
         try await network.detachSandbox(taskID)

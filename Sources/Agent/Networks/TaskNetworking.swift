@@ -12,6 +12,11 @@ public protocol TaskNetworking: Sendable {
     /// Makes the task's sandbox, or finds it as an earlier process left it, and says what its container needs to know.
     func attach(_ task: ClusterTask) async throws -> ContainerNetwork
 
+    /// Serves the Consul HTTP API to a task in the sandbox at `path`, until `detach`.
+    ///
+    /// - Parameter sandboxID: the ID of the task that owns the sandbox.
+    func openDiscovery(for task: TaskCaller, token: String, sandboxID: String, path: String) async throws
+
     /// Takes the task's sandbox away; content where there is none.
     func detach(_ taskID: String) async throws
 

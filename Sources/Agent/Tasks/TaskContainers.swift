@@ -38,6 +38,7 @@ struct TaskContainers: Sendable {
         do {
             var container = ContainerSpecification(task, expanded, nodeID: nodeID, network: network)
             container.database?.sharingContainers = sharing
+            if task.spec.usesDiscovery { container.addDiscoveryToken() }
             _ = try await engine.create(container)
         } catch let error as ImageError where error.code == .notFound {
             throw ImageError(.notFound, error.message + " on this node. Run 'clusterctl image load' there to load it")
@@ -59,6 +60,7 @@ struct TaskContainers: Sendable {
     ) async throws -> TaskStateMachine.Event {
         if task.spec.attachment != nil { return .started(pid: 0) }
         let id = Worker.containerID(task.id)
+        try await openDiscovery(for: task)
         let pid = try await engine.start(id, contents: contents(of: files, for: task))
         let record = try await engine.record(id)
         return .started(pid: pid, isChecked: record.health != nil, exposedPorts: record.exposedPorts)

@@ -98,6 +98,7 @@ public actor Worker {
             do {
                 // The sandbox is there; what is not remembered of it is found again. After a reboot it is made anew.
                 if task.mainTask == nil { _ = try await networking.attach(task) }
+                if containers[task.containerID]?.isAlive == true { try await self.containers.openDiscovery(for: task) }
             } catch {
                 log.error("a task's sandbox", ["task": task.id, "error": String(describing: error)])
             }

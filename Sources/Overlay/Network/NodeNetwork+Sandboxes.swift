@@ -3,6 +3,12 @@ import Platform
 
 /// The sandboxes of this node's tasks: their legs and rules, and whether they are still as they were made.
 extension NodeNetwork {
+    /// Makes connections to a port on a sandbox's 127.0.0.1 wait while nothing listens there. Without `nft_socket` they are refused.
+    public func waitForListener(on port: UInt16, in taskID: String) throws {
+        guard canMatchSockets(in: taskID) else { return }
+        _ = try sandbox(taskID).ensure(SandboxRules.loopbackWait(port: port))
+    }
+
     /// Makes or mends the legs of a sandbox. Returns how much had to change, and whether it is a new one.
     @discardableResult
     func makeLegs(_ taskID: String, _ attached: AttachedSandbox) throws -> (changes: Int, isNew: Bool) {

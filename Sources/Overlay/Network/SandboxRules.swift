@@ -162,6 +162,19 @@ struct SandboxRules: Sendable, Equatable {
         .init([.payload(.network, offset: 16, length: 4, into: 1), .verdictMap(map, register: 1)])
     }
 
+    /// Drops the SYNs to a port on 127.0.0.1 while nothing listens there, so that clients send them again.
+    static func loopbackWait(port: UInt16) -> FilterTable {
+        let arrives: [FilterExpression] =
+            .destination(.loopback) + .transport(TransportProtocol.tcp.number, destinationPort: port)
+        return FilterTable(
+            name: "martlet-discovery",
+            chains: [
+                .init(
+                    "input", .filter, .input, priority: FilterTable.Priority.filter,
+                    [.init(arrives + .isSYN + .hasLocalSocket + [.verdict(.accept)]), .wait(if: arrives)])
+            ])
+    }
+
     /// Leads 127.0.0.11:53 to the resolver's own ports, so that a container may bind port 53 itself.
     static func resolverTable(udp: UInt16, tcp: UInt16) -> FilterTable {
         func rule(_ transport: TransportProtocol, _ port: UInt16) -> FilterTable.Rule {

@@ -41,7 +41,9 @@ struct WorkerDiscoveryTests {
             let endpoint = ManagerEndpoint(nodeID: manager.identity.nodeID, address: manager.address)
             node.setStarting(false)
             node.changeWay {
-                ($0.reach, $0.nodeID) = (ManagerReach(links: links) { (endpoint, features) }, joined.id)
+                $0.reach = ManagerReach(
+                    links: links, level: { DispatchLevel.current }, leader: { (endpoint, features) })
+                $0.nodeID = joined.id
             }
             node.follow()
             try await body(manager, Worker(node: node, id: joined.id))

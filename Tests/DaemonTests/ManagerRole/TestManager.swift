@@ -74,13 +74,14 @@ struct TestManager: Sendable {
             .init(
                 engineID: Identifier.random(), dataDirectory: configuration.dataDirectory,
                 runDirectory: configuration.runDirectory), loop: loops.agent)
+        let discovery = DiscoveryNode(loop: loops.discovery)
         let environment = MembershipEnvironment(
             configuration: configuration, agent: NodeAgent(engine: engine, loop: loops.agent), loops: loops,
             identityFile: IdentityFile(dataDirectory: configuration.dataDirectory),
             api: HTTPServer(loop: loops.api) { _ in HTTPResponse(.ok) },
             containers: HTTPServer(loop: loops.cluster) { _ in HTTPResponse(.ok) },
             images: ClusterImages(engine: engine, loop: loops.cluster) { _ in 0 },
-            discovery: DiscoveryNode(loop: loops.discovery),
+            discovery: discovery, taskSockets: TaskSockets(node: discovery),
             onFailure: { _ in })
         return (identity, authority, environment)
     }

@@ -305,8 +305,12 @@ public struct DiscoveryAPI: Sendable {
     private nonisolated(nonsending) func onLeader(
         _ request: HTTPRequest, _ body: nonisolated(nonsending) () async throws -> DiscoveryAnswer
     ) async throws -> HTTPResponse {
-        guard cluster.isLeading else { return try await cluster.forward(request) }
-        return response(try await body())
+        if cluster.isLeading { return response(try await body()) }
+        // The next leader would not know the calling task.
+        guard rights.task == nil else {
+            throw HTTPError(.internalServerError, "No cluster leader: it has changed. Try again")
+        }
+        return try await cluster.forward(request)
     }
 
     private nonisolated(nonsending) func read(

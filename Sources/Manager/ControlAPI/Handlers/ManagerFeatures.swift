@@ -55,6 +55,10 @@ extension ServiceSpec: ManagerFeatureUser {
             (taskTemplate.updatesSeeds, CommandLevel.seedUpdates, "updates of the files in a volume"),
             (labels?[JobTimeLimit.label] != nil, CommandLevel.gitHosts, "time limits of jobs"),
             (taskTemplate.hasSecretVariables, CommandLevel.gitHosts, "secrets as variables"),
+            (
+                [labels, taskTemplate.containerSpec?.labels].contains { $0?[DiscoveryLabel.enable] == "true" },
+                CommandLevel.taskDiscovery, "the label \(DiscoveryLabel.enable)"
+            ),
             (isScaled, CommandLevel.workloads, "numbers of replicas that follow the load"),
             (labels?[JobParameters.label] != nil, CommandLevel.workloads, "jobs with parameters"),
             (hasStagedUpdates, CommandLevel.workloads, "canaries and blue-green updates"),

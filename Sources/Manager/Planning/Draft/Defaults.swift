@@ -41,6 +41,7 @@ extension ServiceSpec {
             options.apply(isolation)
             spec.containerSpec?.hostOptions = options
         }
+        addDiscovery(to: &spec)
         return spec
     }
 

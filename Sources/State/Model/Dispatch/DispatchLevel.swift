@@ -44,6 +44,8 @@ public enum DispatchLevel {
     public static let hostnames = 3
     /// An agent understands `TaskData.requiredCopies`.
     public static let requiredCopies = 3
+    /// An agent serves the Consul HTTP API in the sandboxes of tasks. A manager accepts their forwarded requests.
+    public static let taskDiscovery = 3
     /// An agent takes operations that undo a restore.
     public static let undo = 3
     /// An agent reads `VolumeOperation.subpaths`.

@@ -28,6 +28,12 @@ extension SettingTable {
         martlet.scale.memory martlet.scale.metric.target martlet.scale.requests martlet.scale.schedule
         martlet.scale.schedule.timezone martlet.scale.cooldown
         """: .init(.claims, preview: .drop),
+        // A preview has its own prefix, and gets none of the grants.
+        "martlet.discovery": .init(.runsCommand),
+        """
+        martlet.discovery.keys.read martlet.discovery.keys.write
+        martlet.discovery.services.read martlet.discovery.services.write
+        """: .init(.runsCommand, .namesObject, preview: .drop),
         "martlet.userns martlet.runtime": .init(.reachesNode),
         "martlet.csi.plugin martlet.csi.type": .init(.reachesNode, .claims, preview: .refuse),
         """

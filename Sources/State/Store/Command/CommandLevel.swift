@@ -111,6 +111,8 @@ public enum CommandLevel {
     public static let seedUpdates = 16
     /// `Service.isRestored`, and what releases record about a half-deployed stack.
     public static let stackBasis = 16
+    /// Services with `DiscoveryLabel.enable`.
+    public static let taskDiscovery = 16
     /// `RejoinGrant`.
     public static let rejoinGrants = 16
     /// `DumpLoad`.

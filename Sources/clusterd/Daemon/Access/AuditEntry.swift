@@ -94,6 +94,7 @@ extension Caller {
         case .client: "certificate"
         case .token: "token"
         case .user: "login"
+        case .task: "sandbox"
         case .anyone: "nothing"
         }
     }

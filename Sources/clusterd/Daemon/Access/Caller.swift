@@ -17,6 +17,8 @@ struct Caller: Sendable, Equatable {
         case client(ClientIdentity)
         case token(String)
         case user(String)
+        /// A task on the socket in its sandbox.
+        case task(id: String, service: String)
         /// Anybody who reaches a port that was opened to all.
         case anyone
     }
@@ -57,6 +59,11 @@ struct Caller: Sendable, Equatable {
     /// A caller of the discovery port without a token, to whom this policy applies.
     init(anonymous policy: AccessPolicy) {
         (identity, right) = (.token(AccessToken.anonymous), .policy(policy))
+    }
+
+    /// A task that calls the Consul HTTP API.
+    init(_ task: TaskCaller) {
+        self.init(identity: .task(id: task.taskID, service: task.serviceName), right: .policy(task.policy))
     }
 
     /// Whether this is a caller without a token where tokens are needed.
@@ -213,6 +220,7 @@ extension Caller: CustomStringConvertible {
         case .client(let client): client.description
         case .token(let name): "token \(name)"
         case .user(let name): "user \(name)"
+        case .task(let id, let service): "task \(id) of \(service)"
         case .anyone: "anyone"
         }
     }

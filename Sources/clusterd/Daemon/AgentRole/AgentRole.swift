@@ -74,7 +74,7 @@ actor AgentRole {
         let worker = try await environment.agent.startTasks(
             nodeID: identity.nodeID, description: description,
             images: configuration.sharesImages ? environment.images : nil,
-            networking: NodeSandboxes(network: network, resolver: resolver))
+            networking: NodeSandboxes(network: network, resolver: resolver, discovery: environment.taskSockets))
         let whereabouts = environment.whereabouts
         // A worker has its cluster port where a manager has it.
         let port = configuration.listenAddress.port ?? 2377
@@ -131,7 +131,9 @@ actor AgentRole {
             proxy: proxy, floating: floating, search: search, watch: watch, whereabouts: whereabouts,
             time: links.loop.time, onRemoval: onRemoval)
         await role.connectTransfers(of: environment, through: links)
-        let reach = ManagerReach(links: links) { [weak role] in await role?.leader() }
+        let reach = ManagerReach(
+            links: links, level: { [weak role] in await role?.session.level ?? 0 },
+            leader: { [weak role] in await role?.leader() })
         environment.discovery.changeWay { way in
             (way.reach, way.nodeID) = (reach, identity.nodeID)
             way.managers = { [weak role] in
@@ -352,7 +354,8 @@ actor AgentRole {
         let resolver = engine.resolver
         try await resolver.ensureRunning(try resolverLaunch(below: engine.configuration.cgroupParent))
         _ = try await environment.agent.startTasks(
-            nodeID: identity.nodeID, networking: NodeSandboxes(network: network, resolver: resolver))
+            nodeID: identity.nodeID,
+            networking: NodeSandboxes(network: network, resolver: resolver, discovery: environment.taskSockets))
         await endTasks(of: environment.agent, network, resolver, environment.configuration.proxyPlaces)
     }
 

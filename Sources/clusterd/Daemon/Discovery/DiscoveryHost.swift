@@ -18,6 +18,8 @@ struct DiscoveryHost: Sendable {
     /// `PUT`: a container of the node has another name, as the query says. Only for managers that announce
     /// `DispatchFeatures.containerNames`.
     static let containerNamePath = "/container-name"
+    /// Followed by the ID of a task of the node, and the path of that task's request. Only for `DispatchLevel.taskDiscovery`.
+    static let taskPath = "/task/"
 
     private enum Limits {
         static let changesBytes = 16 << 20
@@ -30,6 +32,10 @@ struct DiscoveryHost: Sendable {
 
     func respond(to request: HTTPRequest) async throws -> HTTPResponse {
         if DiscoveryAPI.serves(request.path) { return try await handIn(request) }
+        if let rest = request.path.after(bytes: Self.taskPath) {
+            let (id, path) = rest.cut(byte: "/")
+            return try await handIn(request.moved(to: "/" + (path ?? "")), ofTask: String(id))
+        }
         switch (request.method, request.path) {
         case (.get, Self.catalogPath):
             if let digest = request.query[CatalogFeed.anonymousOption], let nodeID = request.peer.nodeID {
@@ -52,13 +58,32 @@ struct DiscoveryHost: Sendable {
                 .internalServerError,
                 "the services registered at this node cannot be read. See the log of clusterd there")
         }
+        return try await noting(await node.respond(onPort: asOfClient(request)), ofCatalog: request)
+    }
+
+    /// A node may call only for its own tasks. Their permissions come from this manager's state, not from the node.
+    private func handIn(_ request: HTTPRequest, ofTask id: String) async throws -> HTTPResponse {
+        // A manager that is behind could refuse a new task, and clients give up their locks after a 403.
+        guard node.member?.isLeading == true else { throw DiscoveryMember.noLeader }
+        guard let task = store.snapshot.get(ClusterTask.self, id), !task.status.state.isTerminal,
+            let caller = TaskCaller(task), caller.nodeID == request.peer.nodeID, !DiscoveryNode.isLocal(request),
+            store.snapshot.read(Node.self, caller.nodeID, { $0.reaches(dispatchLevel: DispatchLevel.taskDiscovery) })
+                == true
+        else { throw HTTPError(.forbidden, "ACL not found: the task has exited, or does not run on this node") }
+        return try await noting(await node.respond(to: asOfClient(request), of: caller), ofCatalog: request)
+    }
+
+    private func asOfClient(_ request: HTTPRequest) -> HTTPRequest {
         var given = request
         // Only managers may say these two, and the node is none here, whatever it is.
         given.headers[AccessToken.callerField] = nil
         given.headers[HTTPProxy.hopsField] = nil
         given.peer = HTTPPeer(address: request.peer.address)
-        let answer = await node.respond(onPort: given)
-        return CatalogAPI.serves(request) || request.path == "/v1/txn"
+        return given
+    }
+
+    private func noting(_ answer: HTTPResponse, ofCatalog request: HTTPRequest) async throws -> HTTPResponse {
+        CatalogAPI.serves(request) || request.path == "/v1/txn"
             ? try await noting(answer, after: request) : answer
     }
 

@@ -26,7 +26,7 @@ extension DiscoveryNode {
             if let delay { throw delay }
             // What is registered here is known without a cluster.
             guard let services = way.services, Self.isLocal(request) else { throw Self.noCluster }
-            return try await services.respond(to: request)
+            return try await services.respond(to: request, within: rights ?? .all)
         }
         let known = try rights ?? admit(request, way.copy?.standing)
         if Self.isLocal(request), let services = way.services {
@@ -40,7 +40,7 @@ extension DiscoveryNode {
         {
             return await catalogAPI.respond(to: request, knowing: copy, within: known)
         }
-        return try await handOn(request, by: reach)
+        return try await handOn(request, of: known?.task, by: reach)
     }
 
     // MARK: The copy of the catalog
@@ -124,11 +124,15 @@ extension DiscoveryNode {
 
     // MARK: Managers
 
-    /// Has a manager answer, which sees the caller's token.
-    private func handOn(_ request: HTTPRequest, by reach: ManagerReach) async throws -> HTTPResponse {
-        let onward = try await DiscoveryAPI.completed(request, node: ownNode.name)
+    /// Has a manager answer, which sees the caller's token, or the ID of the calling task.
+    func handOn(_ request: HTTPRequest, of task: TaskCaller?, by reach: ManagerReach) async throws -> HTTPResponse {
+        // The manager takes all other paths for requests of this node itself.
+        guard DiscoveryAPI.serves(request.path) else { throw HTTPError(.notFound, "page not found") }
+        var onward = try await DiscoveryAPI.completed(request, node: ownNode.name)
+        if let task { onward = onward.moved(to: DiscoveryHost.taskPath + task.taskID + onward.path) }
         let isSlow = request.query["index"] != nil || request.query.contains("watch")
-        var answer = try await reach.send(onward, as: isSlow ? .slow : .quick)
+        var answer = try await reach.send(
+            onward, as: isSlow ? .slow : .quick, level: task == nil ? 0 : DispatchLevel.taskDiscovery)
         // Whoever registers a service finds it here.
         try await self.reach(answer)
         answer.headers[Self.revisionField] = nil

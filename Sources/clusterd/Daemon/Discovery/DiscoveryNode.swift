@@ -109,6 +109,9 @@ final class DiscoveryNode: Sendable {
     /// True while the node resumes its part in the cluster.
     func setStarting(_ isStarting: Bool) { self.isStarting.store(isStarting, ordering: .relaxed) }
 
+    /// False until the node has resumed its part in the cluster.
+    var hasStarted: Bool { !isStarting.load(ordering: .relaxed) }
+
     func setLocked(_ isLocked: Bool) { self.isLocked.store(isLocked, ordering: .relaxed) }
 
     /// How the node answers while it is no manager.
@@ -128,15 +131,23 @@ final class DiscoveryNode: Sendable {
         if let methods = DiscoveryAPI.methods(for: request) { return methods }
         let caller: Caller?
         do { caller = try tokens?.caller(onDiscoveryPort: request) } catch { return failure(error) }
+        return await audited(request, by: caller ?? .anyone) { await respond(to: $0, of: caller) }
+    }
+
+    /// Calls the handler, and records a change in the audit log if that is turned on.
+    nonisolated(nonsending) func audited(
+        _ request: HTTPRequest, by caller: Caller,
+        _ handler: nonisolated(nonsending) (HTTPRequest) async -> HTTPResponse
+    ) async -> HTTPResponse {
         guard let audit = port.withLock({ $0.audit }), DiscoveryAPI.rights(for: request).audit != .nothing else {
-            return await respond(to: request, of: caller)
+            return await handler(request)
         }
-        var entry = AuditEntry(request, by: caller ?? .anyone, clock: audit.time)
+        var entry = AuditEntry(request, by: caller, clock: audit.time)
         let response: HTTPResponse
         do {
             var whole = request
             entry.object = try await AuditEntry.object(ofTransaction: &whole)
-            response = await respond(to: whole, of: caller)
+            response = await handler(whole)
         } catch {
             response = failure(error)
         }
@@ -169,7 +180,8 @@ final class DiscoveryNode: Sendable {
         }
     }
 
-    private func failure(_ error: any Error) -> HTTPResponse {
+    /// An error as the API responds with it.
+    func failure(_ error: any Error) -> HTTPResponse {
         DiscoveryAPI.failure(error, knowsLeader: member?.knowsLeader ?? false)
     }
 

@@ -27,23 +27,30 @@ final class ManagerReach: Sendable {
 
     private let links: ClusterLinks
     let leader: Leader
+    private let level: @Sendable () async -> Int
     private let clients = Mutex<Clients?>(nil)
 
-    init(links: ClusterLinks, leader: @escaping Leader) {
+    /// - Parameter level: the `DispatchLevel` that the leader has announced.
+    init(links: ClusterLinks, level: @escaping @Sendable () async -> Int, leader: @escaping Leader) {
+        self.level = level
         self.links = links
         self.leader = leader
     }
 
     /// The manager's answer. A call that was not sent, or that only reads, goes to the next leader when one is lost.
     ///
-    /// - Parameter feature: what the manager must take.
+    /// - Parameters:
+    ///   - feature: what the manager must take.
+    ///   - needed: the `DispatchLevel` that it must have.
     /// - Throws: `HTTPError` 500 where no manager can be asked.
     func send(
-        _ request: HTTPRequest, as kind: Kind = .quick, needing feature: DispatchFeatures = .discovery
+        _ request: HTTPRequest, as kind: Kind = .quick, needing feature: DispatchFeatures = .discovery,
+        level needed: Int = 0
     ) async throws -> HTTPResponse {
         try await ClusterForwarding(noLeader: Self.noLeader, time: links.loop.time) { [self] in
             guard let leader = await leader() else { return .unknown }
             guard leader.features.contains(feature) else { throw Self.formerVersion }
+            if needed > 0, await level() < needed { throw Self.belowLevel }
             return client(of: leader.endpoint, for: kind).map { .leader($0) } ?? .unknown
         }.respond(to: request)
     }
@@ -81,6 +88,10 @@ final class ManagerReach: Sendable {
         "No cluster leader: this node reaches no manager, or too few managers are online. A node that has received "
             + "the catalog still finds services, except with ?consistent, ?leader or an exceeded ?max_stale. "
             + "A worker also needs a manager for every query with a token.")
+
+    private static let belowLevel = HTTPError(
+        .internalServerError,
+        "No cluster leader: the leader's version of clusterd does not serve tasks. Upgrade the managers.")
 
     private static let formerVersion = HTTPError(
         .internalServerError,

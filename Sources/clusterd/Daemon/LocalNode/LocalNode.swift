@@ -23,6 +23,7 @@ actor LocalNode {
     nonisolated let configuration: DaemonConfiguration
     nonisolated let agent: NodeAgent
     nonisolated let discovery: DiscoveryNode
+    nonisolated let taskSockets: TaskSockets
     nonisolated let names = NodeNames()
     /// Answers managers that ask about containers of this node.
     private let containers: HTTPServer
@@ -99,9 +100,11 @@ actor LocalNode {
                 for: agent, builder, volumes, doctor, git, timeline, configuration, time: loops.time))
         images = ClusterImages(engine: agent.engine, loop: loops.cluster, shrinkCache: builder.shrinkCache)
         identityFile = IdentityFile(dataDirectory: configuration.dataDirectory)
-        discovery = DiscoveryNode(
+        let discovery = DiscoveryNode(
             loop: loops.discovery, name: configuration.name ?? HostFacts.current.hostname,
             datacenter: configuration.names.datacenter)
+        self.discovery = discovery
+        taskSockets = TaskSockets(node: discovery, workers: loops.discoveryWorkers)
     }
 
     // MARK: Life
@@ -172,6 +175,8 @@ actor LocalNode {
 
     /// Stops taking part; containers and the resolver go on.
     func stop() async {
+        // First, so that the retries of tasks wait for the next daemon.
+        await taskSockets.stop()
         let checks = discovery.worker.checks
         checks?.cancel()
         await checks?.value
@@ -389,7 +394,7 @@ actor LocalNode {
             configuration: configuration, agent: agent, loops: loops, identityFile: identityFile, api: api,
             dashboard: dashboard, containers: containers, images: images,
             planWithImage: configuration.sharesImages ? plan : nil, volumes: volumes, discovery: discovery,
-            onFailure: { [failures] in failures.continuation.yield($0) }, git: git,
+            taskSockets: taskSockets, onFailure: { [failures] in failures.continuation.yield($0) }, git: git,
             timeline: timeline)
     }
 }

@@ -26,6 +26,8 @@ struct MembershipEnvironment: Sendable {
     var volumes: NodeVolumeWork?
     /// Told which manager it answers for.
     let discovery: DiscoveryNode
+    /// Serves its API to the tasks of this node.
+    let taskSockets: TaskSockets
     /// Told why the node cannot go on: its Raft member ended by itself.
     let onFailure: @Sendable (String) -> Void
     /// The repositories and sources of stacks. Its upkeep is woken when stacks change, and when the role of this node does.

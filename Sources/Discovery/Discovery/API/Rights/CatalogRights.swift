@@ -9,11 +9,19 @@ public struct CatalogRights: Codable, Hashable, Sendable {
     private var policy: AccessPolicy?
     /// Whether answers say that something was left out. Consul does not tell callers without a token.
     private(set) var showsGaps = false
+    /// The calling task; nil for all other callers.
+    public private(set) var task: TaskCaller?
 
     /// Those of a caller that may make the call as a whole.
     public static let all = CatalogRights()
 
     private init() {}
+
+    /// Those of a task, for any call.
+    public init(of task: TaskCaller) {
+        policy = task.policy
+        self.task = task
+    }
 
     /// Nil if names make no difference: the policy has no rules with names, or the call is about something else.
     public init?(_ policy: AccessPolicy, for request: HTTPRequest, isAnonymous: Bool) {

@@ -47,6 +47,8 @@ struct TaskRegistration {
     private var hasPlaceholders = false
     /// The instances without node, address and task. Their IDs lack the container's name.
     private var templates: [CatalogService] = []
+    /// The container's port for each of them; 0 for none.
+    private var targetPorts: [Int] = []
 
     /// Gives one instance for each published port, or one if there is none. A job without ports serves nobody, and would wake
     /// all watches of the list of services; nor does what has no network.
@@ -68,6 +70,7 @@ struct TaskRegistration {
         let all = ports
         let listed = all.filter { settings.value("ignore", port: $0.targetPort) == nil }
         for port in listed { templates.append(template(port, isOneOfSeveral: listed.count > 1, settings)) }
+        targetPorts = listed.isEmpty ? [0] : listed.map { Int($0.targetPort) }
         if all.isEmpty, task.jobIteration == nil, !spec.hasNoNetwork, settings.value("ignore", port: nil) == nil {
             templates = [template(nil, isOneOfSeveral: false, settings)]
         }
@@ -95,12 +98,15 @@ struct TaskRegistration {
     ///
     /// - Parameter node: the name of the task's node in the catalog.
     func instances(of task: ClusterTask, _ health: Health, on node: String) -> [Instance] {
-        templates.map { template in
+        let addresses = task.networkAddresses
+        return zip(templates, targetPorts).map { template, targetPort in
             var service = template
             service.node = node
             service.id = template.id.isEmpty ? task.containerName : task.containerName + template.id
             service.taskID = task.id
-            if service.port == 0 { service.address = Self.ownAddress(of: task) }
+            // An empty address is the node's.
+            if service.port == 0 { service.address = addresses.first?.address ?? "" }
+            service.networks = InstanceNetworks(addresses, port: targetPort)
             let check = CatalogCheck(
                 node: node, id: CatalogCheck.usualPrefix + service.id, name: "State of the task",
                 status: health == .running ? .passing : .critical, output: health.text, serviceID: service.id,
@@ -131,14 +137,6 @@ struct TaskRegistration {
             (left.targetPort, left.publishedPort ?? 0, left.transport?.rawValue ?? "")
                 < (right.targetPort, right.publishedPort ?? 0, right.transport?.rawValue ?? "")
         }
-    }
-
-    /// On its first network; empty if it is on none, which is its node's.
-    private static func ownAddress(of task: ClusterTask) -> String {
-        let own = (task.networksAttachments ?? []).first {
-            $0.network.spec.name != Network.ingressName && $0.network.spec.name != Network.proxyName
-        }
-        return own?.addresses.first.map { String($0.cut(byte: "/").before) } ?? ""
     }
 
     // MARK: Settings of the author

@@ -72,7 +72,9 @@ public enum CatalogCoding {
         write(service.tags, to: &writer)
         writer.integer(Int32(clamping: service.port))
         write(service.meta, to: &writer) { $1.string($0) }
-        write(service.taggedAddresses, to: &writer) { address, writer in
+        var addresses = service.taggedAddresses
+        if let networks = service.networks { addresses[InstanceNetworks.tag] = networks.packed }
+        write(addresses, to: &writer) { address, writer in
             writer.string(address.address)
             writer.integer(Int32(clamping: address.port))
         }
@@ -137,6 +139,8 @@ public enum CatalogCoding {
         service.taggedAddresses = try values(from: &reader) { reader in
             ServiceAddress(address: try reader.string(), port: Int(try reader.integer(Int32.self)))
         }
+        service.networks = service.taggedAddresses.removeValue(forKey: InstanceNetworks.tag).map(
+            InstanceNetworks.init(packed:))
         service.weights.passing = Int(try reader.integer(Int32.self))
         service.weights.warning = Int(try reader.integer(Int32.self))
         service.enableTagOverride = try reader.integer(UInt8.self) != 0

@@ -35,6 +35,8 @@ public struct CatalogService: Codable, Sendable, Hashable {
     public var enableTagOverride: Bool
     /// The cluster's task that it is; nil for what was registered. An extra member.
     public var taskID: String?
+    /// Where tasks that share a network with it reach it; nil if it is on no network of the cluster. An extra member.
+    public var networks: InstanceNetworks?
 
     public init(
         node: String, id: String, name: String, tags: [String] = [], address: String = "", port: Int = 0,
@@ -66,6 +68,7 @@ public struct CatalogService: Codable, Sendable, Hashable {
         case weights = "Weights"
         case enableTagOverride = "EnableTagOverride"
         case taskID = "TaskID"
+        case networks = "Networks"
     }
 
     /// Only the names are needed; without an ID, the service's name is one.
@@ -82,6 +85,7 @@ public struct CatalogService: Codable, Sendable, Hashable {
         weights = try values.decodeIfPresent(Weights.self, forKey: .weights) ?? Weights()
         enableTagOverride = try values.decodeIfPresent(Bool.self, forKey: .enableTagOverride) ?? false
         taskID = try values.decodeIfPresent(String.self, forKey: .taskID)
+        networks = try values.decodeIfPresent(InstanceNetworks.self, forKey: .networks)
     }
 }
 

@@ -207,6 +207,7 @@ final class MachineNetworks: TaskNetworking, @unchecked Sendable {
         try await work(20)
         return ContainerNetwork(namespacePath: nil, hosts: "", resolverConfiguration: "")
     }
+    func openDiscovery(for task: TaskCaller, token: String, sandboxID: String, path: String) async throws {}
     func detach(_ taskID: String) async throws { try await work(20) }
     func connect(_ container: OverlaySandbox, as tasks: [ClusterTask]) async throws -> OverlayPlace {
         OverlayPlace(endpoints: [])
