@@ -8,7 +8,10 @@ extension TaskContainers {
     nonisolated(nonsending) func openDiscovery(for task: ClusterTask) async throws {
         guard let caller = TaskCaller(task) else { return }
         let container = try await engine.record(task.containerID).specification
-        guard let token = container.discoveryToken, let path = container.network.namespacePath else { return }
+        guard let token = container.discoveryToken, let path = container.network.namespacePath else {
+            throw EngineError(
+                .unsupported, "a task on the host's network cannot use \(DiscoveryLabel.enable). Remove the label")
+        }
         try await networking.openDiscovery(
             for: caller, token: token, sandboxID: task.mainTask?.id ?? task.id, path: path)
     }

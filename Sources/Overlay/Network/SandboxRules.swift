@@ -165,7 +165,7 @@ struct SandboxRules: Sendable, Equatable {
     /// Drops the SYNs to a port on 127.0.0.1 while nothing listens there, so that clients send them again.
     static func loopbackWait(port: UInt16) -> FilterTable {
         let arrives: [FilterExpression] =
-            .destination(.loopback) + .transport(TransportProtocol.tcp.number, destinationPort: port)
+            .destination(IPv4Address.loopback) + .transport(TransportProtocol.tcp.number, destinationPort: port)
         return FilterTable(
             name: "martlet-discovery",
             chains: [

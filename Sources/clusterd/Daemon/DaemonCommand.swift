@@ -99,21 +99,20 @@ public enum DaemonCommand {
         }
         let metrics = try configuration.metricsAddress.map { try MetricsEndpoint(on: $0, loop: loops.api) }
         if configuration.auditsDiscovery { node.discovery.audits(to: audit) }
-        let discovery = try configuration.discoveryAddress.map { address in
-            var limits = HTTPLimits()
-            limits.connections = Limits.discoveryConnections
-            let discovery = HTTPServer(
-                loop: loops.discovery, workers: loops.discoveryWorkers, limits: limits, direct: node.discovery,
-                render: { DiscoveryAPI.failure($0, knowsLeader: false) }
-            ) { [node = node.discovery] in await node.respond(onPort: $0) }
-            node.discovery.listens(by: discovery)
+        var limits = HTTPLimits()
+        limits.connections = Limits.discoveryConnections
+        let discovery = HTTPServer(
+            loop: loops.discovery, workers: loops.discoveryWorkers, limits: limits, direct: node.discovery,
+            render: { DiscoveryAPI.failure($0, knowsLeader: false) }
+        ) { [node = node.discovery] in await node.respond(onPort: $0) }
+        node.discovery.listens(by: discovery)
+        for address in configuration.discoveryAddresses {
             let bound: SocketAddress
             do { bound = try discovery.listen(on: address) } catch {
                 throw ConfigurationError(
                     "cannot serve the Consul HTTP API: \(error). Use --discovery-addr to choose another address or off")
             }
             log.info("serving the discovery API", ["on": bound])
-            return discovery
         }
         // It ends with the process.
         let addresses = Task { await LateAddresses.report(configuration, time: loops.time) }
@@ -131,7 +130,7 @@ public enum DaemonCommand {
         await node.stop()
         await server.shutdown(within: Limits.shutdown)
         await registry?.shutdown(within: Limits.shutdown)
-        await discovery?.shutdown(within: Limits.discoveryShutdown)
+        await discovery.shutdown(within: Limits.discoveryShutdown)
         await metrics?.stop()
         await audit?.flush()
         withExtendedLifetime(instance) {}

@@ -48,6 +48,8 @@ package struct ServiceReach: Sendable {
         if unchanged == nil, let container {
             try check(Secret.self, container.secrets ?? [])
             try check(Config.self, container.configs ?? [])
+            // The spec of a task has these labels on its container.
+            for labels in [spec.labels, container.labels] { try checkDiscoveryGrants(in: labels) }
         }
         if !isStored, let limit = view.imageLimit {
             let images = { (spec: ServiceSpec?) in
@@ -94,6 +96,18 @@ package struct ServiceReach: Sendable {
             ? view.snapshot.volumes(named: name)
             : view.snapshot.all(ClusterVolume.self).filter { $0.volume.name.hasPrefix(bytes: String(start)) }
         return records.contains { $0.volume.mounting != nil && $0.volume.driver == "local" }
+    }
+
+    private func checkDiscoveryGrants(in labels: [String: String]?) throws {
+        guard let rule = DiscoveryLabel.rules(in: labels).first(where: { view.policy?.includes($0) == false }) else {
+            return
+        }
+        let name = rule.key ?? "\(rule.prefix ?? "")*"
+        throw Refusal(
+            .forbidden,
+            "Permission denied: \(view.caller) lacks \(rule.access.rawValue) of \(rule.kind.rawValue) '\(name.prefix(200))', which "
+                + "a label \(DiscoveryLabel.enable).* grants to the service. Remove it, or ask an administrator to deploy"
+        )
     }
 
     private func check<Kind>(_ type: FileObject<Kind>.Type, _ references: [FileReference]) throws {

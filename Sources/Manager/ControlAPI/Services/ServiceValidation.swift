@@ -53,6 +53,7 @@ package struct ServiceValidation: Sendable {
         try Self.checkContainer(container)
         try Self.checkOptions(container, spec.taskTemplate.resources?.limits)
         try Self.checkIsolation(spec)
+        try Self.checkDiscovery(spec)
         try FileReferenceValidation(snapshot).check(container)
         try Self.checkTask(spec.taskTemplate)
         try Self.checkUpdate(spec.updateConfig, "UpdateConfig")

@@ -123,6 +123,17 @@ public struct AccessPolicy: Codable, Sendable, Hashable {
         allows(access, part.kind) || rules.contains { $0.covers(access, part, named: name) }
     }
 
+    /// Whether it allows all that a rule with a `key` or a `prefix` allows.
+    public func includes(_ wanted: Rule) -> Bool {
+        let name = wanted.key ?? wanted.prefix ?? ""
+        guard let part = wanted.part else {
+            return allows(wanted.access, wanted.kind, key: name, isSingle: wanted.key != nil)
+        }
+        // A rule for one name covers no prefix.
+        return AccessPolicy(rules: rules.filter { $0.key == nil || wanted.key != nil })
+            .allows(wanted.access, part, named: name)
+    }
+
     /// Whether a service with these labels may have a route on this host.
     public func allows(routeOn host: RouteHost, labels: [String: String]) -> Bool {
         if host.isPattern { return allows(.admin, .service) }

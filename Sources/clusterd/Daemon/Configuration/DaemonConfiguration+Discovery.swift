@@ -12,9 +12,14 @@ extension DaemonConfiguration {
     static let discoveryFlags: [Flag] = [
         Flag(
             name: "discovery-addr", value: "IP:PORT|off",
-            help: "Address to serve the Consul HTTP API on (default 127.0.0.1:8500)"
+            help: "Address to serve the Consul HTTP API on. May be repeated (default 127.0.0.1:8500)"
         ) {
-            $0.discoveryAddress = $1 == "off" ? nil : try address($1, "discovery-addr", defaultPort: 8500)
+            guard $1 != "off" else {
+                $0.givenDiscoveryAddresses = []
+                return
+            }
+            let given = try address($1, "discovery-addr", defaultPort: 8500)
+            $0.givenDiscoveryAddresses = ($0.givenDiscoveryAddresses ?? []).filter { $0 != given } + [given]
         },
         Flag(
             name: "dns-addr", value: "IP:PORT|off",

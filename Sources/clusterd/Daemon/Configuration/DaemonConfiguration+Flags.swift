@@ -304,6 +304,7 @@ extension DaemonConfiguration {
         let given = try Self.split(arguments)
         for (flag, value) in given where flag.name == "config" { try flag.set(&self, value) }
         if given.contains(where: { $0.0.name == "host" }) { hosts = [] }
+        if given.contains(where: { $0.0.name == "discovery-addr" }) { givenDiscoveryAddresses = nil }
         if given.contains(where: { $0.0.name == "cdi-spec-dir" }) { deviceDirectories = nil }
         for (flag, value) in given where flag.name != "config" { try flag.set(&self, value) }
         try checkSocketPaths()

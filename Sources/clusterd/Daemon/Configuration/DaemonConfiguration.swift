@@ -53,8 +53,10 @@ public struct DaemonConfiguration: Sendable {
     /// Write down as well what comes in on the discovery port.
     public var auditsDiscovery = false
     var logRetention = LogRetention()
-    /// Where the Consul HTTP API is served; nil for nowhere.
-    public var discoveryAddress: SocketAddress? = .ipv4(IPv4Address(127, 0, 0, 1), 8500)
+    /// The values of `discovery-addr`; nil if it is not set.
+    var givenDiscoveryAddresses: [SocketAddress]?
+    /// Where the Consul HTTP API is served.
+    public var discoveryAddresses: [SocketAddress] { givenDiscoveryAddresses ?? [.ipv4(.loopback, 8500)] }
     /// How names of services and nodes are answered over DNS. The datacenter is that of the Consul HTTP API, too.
     public var names = DNSServerSettings()
     /// Whether they are.

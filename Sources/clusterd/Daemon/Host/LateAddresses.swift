@@ -26,8 +26,9 @@ enum LateAddresses {
     /// `192.0.2.1 (listen-addr)` for each that none of the interfaces has.
     static func missing(in configuration: DaemonConfiguration, among present: [IPv4Address]) -> [String] {
         let named: [(String, SocketAddress?)] =
-            [("listen-addr", configuration.listenAddress)] + configuration.hosts.map { ("host", $0) } + [
-                ("discovery-addr", configuration.discoveryAddress), ("metrics-addr", configuration.metricsAddress),
+            [("listen-addr", configuration.listenAddress)] + configuration.hosts.map { ("host", $0) }
+            + configuration.discoveryAddresses.map { ("discovery-addr", $0) } + [
+                ("metrics-addr", configuration.metricsAddress),
                 ("dns-addr", configuration.servesNames ? configuration.names.address : nil),
             ]
         return named.compactMap { flag, address in

@@ -21,11 +21,10 @@ import Testing
 
     @Test func aTaskIsAnInstanceWithItsNodesPort() {
         let found = instances(makeService("s", "web", labels: ["team": "a"], ports: [Self.http]))
-        #expect(
-            found.map(\.service) == [
-                CatalogService(
-                    node: "host1", id: "web.1.t1", name: "web", port: 8_080, meta: ["team": "a"], taskID: "t1")
-            ])
+        var expected = CatalogService(
+            node: "host1", id: "web.1.t1", name: "web", port: 8_080, meta: ["team": "a"], taskID: "t1")
+        expected.networks = InstanceNetworks([NetworkAddress(networkID: "n", address: "10.1.0.1")], port: 80)
+        #expect(found.map(\.service) == [expected])
         #expect(found[0].check.status == .passing && found[0].check.serviceID == "web.1.t1")
     }
 

@@ -35,8 +35,8 @@ extension CatalogRead {
             }
             json.list(nearest(nodes, \.node.name)) { shapes.write($1.node, index: $1.index, to: &$0) }
         case .services:
-            let services = readable.only(catalog.services) { $0.allows(.read, .service, $1.name) }
-            writeServices(services, catalog, shapes, to: &json)
+            let services = readable.only(catalog.services) { $0.canRead(service: $1.name, in: catalog) }
+            writeServices(services, catalog, &readable, shapes, to: &json)
         case .serviceNodes(let name):
             let instances = chosen(readable.only(catalog.instances(of: name))) {
                 ServiceNodeFields(instance: $0, datacenter: shapes.datacenter)
@@ -61,24 +61,28 @@ extension CatalogRead {
                 shapes.writeTarget($1, to: &$0)
             }
         case .node(let name), .nodeServices(let name): writeNode(name, catalog, &readable, shapes, to: &json)
-        case .nodeChecks(let name): write(readable.only(catalog.checks(ofNode: name)), catalog, shapes, to: &json)
+        case .nodeChecks(let name):
+            write(readable.only(catalog.checks(ofNode: name), in: catalog), catalog, shapes, to: &json)
         case .serviceChecks(let name):
-            write(readable.only(catalog.checks(ofService: name)), catalog, shapes, to: &json)
-        case .checks(let status): write(readable.only(catalog.checks(in: status)), catalog, shapes, to: &json)
+            write(readable.only(catalog.checks(ofService: name), in: catalog), catalog, shapes, to: &json)
+        case .checks(let status):
+            write(readable.only(catalog.checks(in: status), in: catalog), catalog, shapes, to: &json)
         }
     }
 
     // MARK: Shapes of several records
 
     private func writeServices(
-        _ services: [(name: String, tags: [String])], _ catalog: Catalog, _ shapes: CatalogJSON,
+        _ services: [(name: String, tags: [String])], _ catalog: Catalog, _ readable: inout ReadableRecords,
+        _ shapes: CatalogJSON,
         to json: inout JSONWriter
     ) {
         json.object { json in
             for service in services {
                 var tags = service.tags
-                if !nodeMeta.isEmpty || filter != nil {
-                    let instances = chosen(catalog.instances(of: service.name)) {
+                if !nodeMeta.isEmpty || filter != nil || rights.task != nil {
+                    let all = catalog.instances(of: service.name)
+                    let instances = chosen(rights.task == nil ? all : readable.only(all)) {
                         ServiceNodeFields(instance: $0, datacenter: shapes.datacenter)
                     }
                     if instances.isEmpty { continue }

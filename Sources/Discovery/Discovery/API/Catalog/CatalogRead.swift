@@ -118,8 +118,8 @@ struct CatalogRead: Hashable, Sendable {
     var topic: CatalogTopic {
         switch subject {
         case .nodes: .nodes
-        // The tags are those of instances on nodes with certain metadata.
-        case .services: nodeMeta.isEmpty && filter == nil ? .services : .all
+        // The tags are those of instances on nodes with certain metadata, or on a task's networks.
+        case .services: nodeMeta.isEmpty && filter == nil && rights.task == nil ? .services : .all
         case .targets(nil): .all
         case .serviceNodes(let name), .health(let name), .serviceChecks(let name), .targets(let name?): .service(name)
         case .node(let name), .nodeServices(let name), .nodeChecks(let name): .node(name)

@@ -46,7 +46,9 @@ public struct CatalogRights: Codable, Hashable, Sendable {
     var isAll: Bool { policy == nil }
 
     func allows(_ access: AccessPolicy.Access, _ part: AccessPolicy.Part, _ name: String) -> Bool {
-        policy?.allows(access, part, named: name) ?? true
+        // Clients ask /v1/agent/self for the name of their node.
+        if task != nil, access == .read, part == .agent { return true }
+        return policy?.allows(access, part, named: name) ?? true
     }
 
     func canRead(key: ArraySlice<UInt8>) -> Bool {
@@ -71,9 +73,13 @@ public struct CatalogRights: Codable, Hashable, Sendable {
 
     // MARK: Instances and checks
 
-    /// In Consul, an instance takes the right to read both its service and its node.
+    /// In Consul, an instance takes the right to read both its service and its node. A task needs a shared network, or a grant.
     func canRead(_ instance: CatalogInstance) -> Bool {
-        allows(.read, .service, instance.service.name) && allows(.read, .node, instance.node.name)
+        guard let task else {
+            return allows(.read, .service, instance.service.name) && allows(.read, .node, instance.node.name)
+        }
+        return allows(.read, .service, instance.service.name)
+            || instance.service.networks?.address(on: task.networks) != nil
     }
 
     /// On a node's own list, a check of a service takes the right to this alone.
@@ -82,8 +88,33 @@ public struct CatalogRights: Codable, Hashable, Sendable {
             ? allows(.read, .node, check.node) : allows(.read, .service, check.serviceName)
     }
 
-    func canRead(_ check: CatalogCheck) -> Bool {
-        allows(.read, .node, check.node) && (check.serviceID.isEmpty || allows(.read, .service, check.serviceName))
+    func canRead(_ check: CatalogCheck, in catalog: Catalog) -> Bool {
+        if task != nil { return catalog.instance(onNode: check.node, id: check.serviceID).map(canRead) ?? false }
+        return allows(.read, .node, check.node)
+            && (check.serviceID.isEmpty || allows(.read, .service, check.serviceName))
+    }
+
+    func canRead(service name: String, in catalog: Catalog) -> Bool {
+        allows(.read, .service, name) || (task != nil && catalog.instances(of: name).contains(where: canRead))
+    }
+
+    /// An instance as a task sees it: with its address and port on a shared network, and without the labels of its node. Without a
+    /// grant it also lacks the labels that configure Martlet, which may hold the password hashes of routes.
+    fileprivate func view(of instance: CatalogInstance, by task: TaskCaller) -> CatalogInstance {
+        var node = instance.node
+        node.meta = [:]
+        var service = instance.service
+        if let shared = service.networks?.address(on: task.networks) {
+            if shared.address != service.address { service.taggedAddresses = [:] }
+            service.address = shared.address
+            service.port = shared.port
+        }
+        if !allows(.read, .service, service.name) {
+            service.meta = service.meta.filter { $0.key == StackLabel.name || !SettingTable.isReserved(label: $0.key) }
+        }
+        return CatalogInstance(
+            node: node, service: service, checks: instance.checks, createIndex: instance.createIndex,
+            modifyIndex: instance.modifyIndex)
     }
 }
 
@@ -104,7 +135,13 @@ struct ReadableRecords {
         return readable
     }
 
-    mutating func only(_ instances: [CatalogInstance]) -> [CatalogInstance] { only(instances) { $0.canRead($1) } }
+    mutating func only(_ instances: [CatalogInstance]) -> [CatalogInstance] {
+        let readable = only(instances) { $0.canRead($1) }
+        guard let task = rights.task else { return readable }
+        return readable.map { rights.view(of: $0, by: task) }
+    }
 
-    mutating func only(_ checks: [CatalogCheck]) -> [CatalogCheck] { only(checks) { $0.canRead($1) } }
+    mutating func only(_ checks: [CatalogCheck], in catalog: Catalog) -> [CatalogCheck] {
+        only(checks) { $0.canRead($1, in: catalog) }
+    }
 }

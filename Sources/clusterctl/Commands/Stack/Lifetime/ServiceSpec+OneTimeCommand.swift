@@ -4,8 +4,8 @@ import Model
 import Platform
 
 extension ServiceSpec {
-    /// Labels of Martlet that a one-time command keeps besides the confining ones: they say where its data is.
-    private static let keptLabels = ["martlet.stack.", "martlet.placement.lost-node"]
+    /// Labels of Martlet that a one-time command keeps besides the confining ones: they say where its data and its keys are.
+    private static let keptLabels = ["martlet.stack.", "martlet.placement.lost-node", DiscoveryLabel.enable]
 
     /// The spec of a service that runs one held task with these settings, and that no request reaches.
     func forOneTimeCommand(suffix: String) throws(Failure) -> ServiceSpec {
