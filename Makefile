@@ -195,7 +195,7 @@ bench-images: release
 
 bench-kv: release
 	@$(DEPS) bench
-	deploy/bench/kv
+	deploy/bench/kv rates leader watch task
 	deploy/bench/consul
 
 bench-names:

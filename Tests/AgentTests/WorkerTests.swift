@@ -47,6 +47,27 @@ struct WorkerTests {
         await node.close()
     }
 
+    @Test func onlyATaskWithTheLabelGetsADiscoveryTokenAndKeepsItAfterARestart() async throws {
+        let node = try await TestNode.open(try TestFolder())
+        let (first, networking) = try await openWorker(node)
+        let plain = makeTask("sleep 600")
+        var task = makeTask("sleep 600")
+        task.spec.containerSpec?.labels = [DiscoveryLabel.enable: "true"]
+        task.spec.containerSpec?.env = ["CONSUL_HTTP_TOKEN=chosen"]
+        await first.apply(AssignmentSet(sequence: 1, tasks: [task, plain], networkState: NetworkState(revision: 1)))
+        for id in [task.id, plain.id] { try await eventually { await taskState(first, id) == .running } }
+        let tokens = networking.tokens.withLock { $0 }
+        let environment = try await node.engine.record(task.containerID).specification.environment
+        #expect(tokens.map(\.count) == [32])
+        #expect(environment.filter { $0.hasPrefix("CONSUL_HTTP_TOKEN") } == tokens.map { "CONSUL_HTTP_TOKEN=\($0)" })
+
+        let (second, again) = try await openWorker(node)
+        #expect(again.tokens.withLock { $0 } == tokens)
+        await second.stopAll()
+        try await eventually { await second.tasks().isEmpty }
+        await node.close()
+    }
+
     @Test("a task that was removed while the node was away is reported as ended")
     func removedUnseen() async throws {
         let node = try await TestNode.open(try TestFolder())

@@ -33,6 +33,16 @@ import Testing
         #expect(try DaemonConfiguration(arguments: ["--cdi-spec-dir", "off"]).deviceDirectories == [])
     }
 
+    @Test(
+        arguments: [
+            ([], ["127.0.0.1:8500"]), (["off"], []), (["192.0.2.1"], ["192.0.2.1:8500"]),
+            (["127.0.0.1", "192.0.2.1:1", "192.0.2.1:1"], ["127.0.0.1:8500", "192.0.2.1:1"]),
+        ] as [([String], [String])])
+    func discoveryAddressMayBeRepeated(values: [String], addresses: [String]) throws {
+        let configuration = try DaemonConfiguration(arguments: values.map { "--discovery-addr=\($0)" })
+        #expect(configuration.discoveryAddresses.map { "\($0)" } == addresses)
+    }
+
     @Test func lastDefaultUlimitOfEachNameApplies() throws {
         let flags = ["nofile=10:20", "core=-1", "NOFILE=4096"].map { "--default-ulimit=\($0)" }
         let expected: [ResourceLimit] = [

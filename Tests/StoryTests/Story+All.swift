@@ -111,6 +111,7 @@ extension Story {
         Story("stack-permissions", seconds: 30, needs: "haproxy", "curl"),
         Story("stack-variables", seconds: 25),
         Story("stacks", seconds: 55, needs: "docker", "curl"),
+        Story("task-keys", seconds: 30, needs: "python3"),
         Story("timeline", seconds: 60),
         Story("traffic", seconds: 30, needs: "tcpdump"),
         Story("up-to-date", seconds: 30),

@@ -93,6 +93,19 @@ struct WorkerDiscoveryTests {
         }
     }
 
+    @Test func theLeaderRefusesATaskThatItDoesNotHaveAndClientsCannotUseTheNodesPaths() async throws {
+        try await Self.run { _, worker in
+            try await eventually { worker.node.catalog.current.node(id: worker.id) != nil }
+            let task = try TaskAccessTests.caller(stack: "shop", on: worker.id)
+            let answer = await worker.node.respond(to: HTTPRequest(.put, "/v1/kv/martlet/stacks/shop/a"), of: task)
+            let error = try await HTTPError(answer)
+            #expect(error.status == .forbidden && error.message.contains("does not run on this node"))
+            for path in ["/task/t1/v1/kv/martlet/stacks/shop/a", DiscoveryHost.catalogPath] {
+                #expect(try await worker.ask(.get, path).status == 404)
+            }
+        }
+    }
+
     /// What those may do who show no token is known here; managers know the others.
     @Test func tokensHoldOnWorkers() async throws {
         try await Self.run { manager, worker in

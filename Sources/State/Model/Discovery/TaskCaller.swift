@@ -26,4 +26,12 @@ public struct TaskCaller: Codable, Sendable, Hashable {
         let own = AccessPolicy.Rule(kind: .key, access: .write, prefix: owner.prefix)
         policy = AccessPolicy(rules: [own] + DiscoveryLabel.rules(in: task.spec.containerSpec?.labels))
     }
+
+    /// Nil unless the task is on that node and has not exited. An older agent forwards any path for the clients of its host, so it is refused.
+    public init?(_ task: ClusterTask, forwardedBy node: Node) {
+        guard task.nodeID == node.id, !task.status.state.isTerminal,
+            node.reaches(dispatchLevel: DispatchLevel.taskDiscovery)
+        else { return nil }
+        self.init(task)
+    }
 }

@@ -65,10 +65,10 @@ struct DiscoveryHost: Sendable {
     private func handIn(_ request: HTTPRequest, ofTask id: String) async throws -> HTTPResponse {
         // A manager that is behind could refuse a new task, and clients give up their locks after a 403.
         guard node.member?.isLeading == true else { throw DiscoveryMember.noLeader }
-        guard let task = store.snapshot.get(ClusterTask.self, id), !task.status.state.isTerminal,
-            let caller = TaskCaller(task), caller.nodeID == request.peer.nodeID, !DiscoveryNode.isLocal(request),
-            store.snapshot.read(Node.self, caller.nodeID, { $0.reaches(dispatchLevel: DispatchLevel.taskDiscovery) })
-                == true
+        let snapshot = store.snapshot
+        guard let task = snapshot.get(ClusterTask.self, id),
+            let sender = request.peer.nodeID.flatMap({ snapshot.get(Node.self, $0) }),
+            let caller = TaskCaller(task, forwardedBy: sender), !DiscoveryNode.isLocal(request)
         else { throw HTTPError(.forbidden, "ACL not found: the task has exited, or does not run on this node") }
         return try await noting(await node.respond(to: asOfClient(request), of: caller), ofCatalog: request)
     }

@@ -43,6 +43,35 @@ import Testing
         try world.route("own", nil, as: "red", labels: [label: "id"])
     }
 
+    @Test(arguments: DiscoveryLabel.grants.map(\.label))
+    func teamCannotGrantDiscoveryPermissionsThatItLacks(label: String) throws {
+        var world = try World.withTeamsAndDomains()
+        let plain = [DiscoveryLabel.enable: "true"]
+        let granted = plain.merging([label: "shared*"]) { $1 }
+        try world.route("own", nil, as: "red", labels: plain)
+        let refusal = #expect(throws: Refusal.self) { try world.route("own", nil, as: "red", labels: granted) }
+        #expect(refusal?.description.contains("'shared*', which a label martlet.discovery.* grants") == true)
+        #expect(throws: Refusal.self) {
+            try world.route("new", nil, as: "red") { $0.taskTemplate.containerSpec?.labels = granted }
+        }
+        // The team may scale a service to which an administrator has granted it, but not run other code with the grant.
+        try world.route("own", nil, labels: granted) { $0.labels?["team"] = "red" }
+        try world.route("own", nil, as: "red", labels: granted) { $0.mode = .replicated(3) }
+        #expect(throws: Refusal.self) {
+            try world.route("own", nil, as: "red", labels: granted) { $0.taskTemplate.containerSpec?.args = ["sh"] }
+        }
+    }
+
+    @Test(arguments: [
+        ([DiscoveryLabel.enable: "yes"], "true or false"), (["martlet.discovery.keys.read": "a"], "no effect alone"),
+        ([DiscoveryLabel.enable: "true", StackLabel.name: "shop/a"], "without a slash"),
+    ])
+    func discoveryLabelsThatCannotWorkAreRefused(labels: [String: String], words: String) throws {
+        var world = try World.withTeamsAndDomains()
+        let refusal = #expect(throws: Refusal.self) { try world.route("own", nil, labels: labels) }
+        #expect(refusal?.description.contains(words) == true)
+    }
+
     @Test func backupCommandDoesNotRunInAnEarlierTaskThatReachesItsNode() throws {
         var world = try cluster()
         try world.nameContainers()
