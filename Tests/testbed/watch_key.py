@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs as a task: prints the key `colour` of its stack whenever it changes, as the manual's guide to configuration does."""
+"""Runs as a task: prints the key `colour` of its stack whenever it changes."""
 import os
 import time
 

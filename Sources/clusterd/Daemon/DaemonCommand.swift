@@ -103,8 +103,8 @@ public enum DaemonCommand {
         limits.connections = Limits.discoveryConnections
         let discovery = HTTPServer(
             loop: loops.discovery, workers: loops.discoveryWorkers, limits: limits, direct: node.discovery,
-            render: { DiscoveryAPI.failure($0, knowsLeader: false) }
-        ) { [node = node.discovery] in await node.respond(onPort: $0) }
+            render: { DiscoveryAPI.failure($0, knowsLeader: false) },
+            handler: { [node = node.discovery] in await node.respond(onPort: $0) })
         node.discovery.listens(by: discovery)
         for address in configuration.discoveryAddresses {
             let bound: SocketAddress

@@ -101,7 +101,8 @@ struct WorkerDiscoveryTests {
             let error = try await HTTPError(answer)
             #expect(error.status == .forbidden && error.message.contains("does not run on this node"))
             for path in ["/task/t1/v1/kv/martlet/stacks/shop/a", DiscoveryHost.catalogPath] {
-                #expect(try await worker.ask(.get, path).status == 404)
+                let request = HTTPRequest(.get, path, headers: ["Authorization": "Bearer made-up"])
+                #expect(await worker.node.respond(onPort: request).status == .notFound)
             }
         }
     }

@@ -46,9 +46,7 @@ public struct CatalogRights: Codable, Hashable, Sendable {
     var isAll: Bool { policy == nil }
 
     func allows(_ access: AccessPolicy.Access, _ part: AccessPolicy.Part, _ name: String) -> Bool {
-        // Clients ask /v1/agent/self for the name of their node.
-        if task != nil, access == .read, part == .agent { return true }
-        return policy?.allows(access, part, named: name) ?? true
+        policy?.allows(access, part, named: name) ?? true
     }
 
     func canRead(key: ArraySlice<UInt8>) -> Bool {
