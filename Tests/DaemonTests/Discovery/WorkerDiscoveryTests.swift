@@ -41,7 +41,9 @@ struct WorkerDiscoveryTests {
             let endpoint = ManagerEndpoint(nodeID: manager.identity.nodeID, address: manager.address)
             node.setStarting(false)
             node.changeWay {
-                ($0.reach, $0.nodeID) = (ManagerReach(links: links) { (endpoint, features) }, joined.id)
+                $0.reach = ManagerReach(
+                    links: links, level: { DispatchLevel.current }, leader: { (endpoint, features) })
+                $0.nodeID = joined.id
             }
             node.follow()
             try await body(manager, Worker(node: node, id: joined.id))
@@ -88,6 +90,20 @@ struct WorkerDiscoveryTests {
                 try await worker.node.writer.write([.removeNode(others.name)])
             }
             #expect(error?.status == .forbidden)
+        }
+    }
+
+    @Test func theLeaderRefusesATaskThatItDoesNotHaveAndClientsCannotUseTheNodesPaths() async throws {
+        try await Self.run { _, worker in
+            try await eventually { worker.node.catalog.current.node(id: worker.id) != nil }
+            let task = try TaskAccessTests.caller(stack: "shop", on: worker.id)
+            let answer = await worker.node.respond(to: HTTPRequest(.put, "/v1/kv/martlet/stacks/shop/a"), of: task)
+            let error = try await HTTPError(answer)
+            #expect(error.status == .forbidden && error.message.contains("does not run on this node"))
+            for path in ["/task/t1/v1/kv/martlet/stacks/shop/a", DiscoveryHost.catalogPath] {
+                let request = HTTPRequest(.get, path, headers: ["Authorization": "Bearer made-up"])
+                #expect(await worker.node.respond(onPort: request).status == .notFound)
+            }
         }
     }
 
