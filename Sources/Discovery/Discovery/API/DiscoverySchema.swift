@@ -4,7 +4,7 @@ public import Store
 public enum DiscoverySchema {
     public static let kinds: [any CommandKind] = [
         KeyValueCommand(), KeyValueCommand(.first), TransactionCommand(), TransactionCommand(.first), SessionCommand(),
-        SessionCommand.withChecks, CatalogCommand(), CatalogTransactionCommand(),
+        SessionCommand.withChecks, SessionCommand.ofTask, CatalogCommand(), CatalogTransactionCommand(),
         EventCommand(),
     ]
     public static let parts: [any StatePart.Type] = [

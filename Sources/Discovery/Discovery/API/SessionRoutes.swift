@@ -21,9 +21,18 @@ struct SessionRoutes {
     }
 
     /// On the leader.
-    nonisolated(nonsending) func create(_ session: KeySession) async throws -> DiscoveryAnswer {
+    ///
+    /// - Parameter owner: the calling task, if it is one. The session is on that task's node, whichever node the request names.
+    nonisolated(nonsending) func create(
+        _ session: KeySession, of owner: SessionOwner? = nil
+    ) async throws -> DiscoveryAnswer {
         var session = session
-        session.node = try node(of: session)
+        if let owner {
+            session.bind(to: owner)
+            session.node = try node(of: owner)
+        } else {
+            session.node = try node(of: session)
+        }
         try await checkHealth(of: session)
         session.id = Self.uuid(randomBytes(16))
         let (revision, output) = try await cluster.propose(SessionCommand.create(session))
@@ -52,6 +61,15 @@ struct SessionRoutes {
             throw HTTPError(.notFound, "Session id '\(id)' not found")
         }
         return DiscoveryAnswer(index: session.modify, body: SessionJSON.list([session]))
+    }
+
+    /// The name of the task's node in the catalog. The node may be down.
+    private func node(of owner: SessionOwner) throws(HTTPError) -> String {
+        let snapshot = cluster.store.snapshot
+        guard !owner.hasExited(in: snapshot), let id = snapshot.get(ClusterTask.self, owner.taskID)?.nodeID,
+            let node = snapshot.get(Node.self, id)
+        else { throw HTTPError(.forbidden, "Permission denied: task \(owner.taskID) has exited") }
+        return cluster.catalog?.keeper.current.node(id: id)?.name ?? node.discoveryName
     }
 
     /// The node by its name, which must be up.

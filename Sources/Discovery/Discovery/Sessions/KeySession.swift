@@ -26,6 +26,8 @@ struct KeySession: TreeElement, Equatable {
     var checks: [String] = []
     /// The same of services on its node.
     var serviceChecks: [String] = []
+    /// Nil unless a task has created it.
+    var owner: SessionOwner?
     /// The revisions that made and changed it.
     var create: UInt64 = 0
     var modify: UInt64 = 0
@@ -33,15 +35,24 @@ struct KeySession: TreeElement, Equatable {
     private static let format: UInt8 = 1
     /// The same with the checks of services at its end.
     private static let formatWithServiceChecks: UInt8 = 2
+    /// Format 2, followed by the owner.
+    private static let formatWithOwner: UInt8 = 3
+
+    /// The oldest format that holds all of it.
+    private var rowFormat: UInt8 {
+        if owner != nil { return Self.formatWithOwner }
+        return serviceChecks.isEmpty ? Self.format : Self.formatWithServiceChecks
+    }
 
     /// Checks besides its node's own health. Sessions that end by them came after the first version.
     var otherChecks: [String] { checks.filter { $0 != CatalogCheck.nodeHealth } + serviceChecks }
 
     /// `format u8, id, name, node, behavior u8, TTL text, TTL ns i64, delay ns i64, checks (u16 count), create u64,
-    /// modify u64`, and where there are any, checks of services (u16 count); strings after their u32 length.
+    /// modify u64`, from format 2 on checks of services (u16 count), and in format 3 the owner's task ID and prefix; strings after
+    /// their u32 length.
     var row: [UInt8] {
         var writer = ByteWriter()
-        writer.integer(serviceChecks.isEmpty ? Self.format : Self.formatWithServiceChecks)
+        writer.integer(rowFormat)
         for text in [id, name, node] { writer.string(text) }
         writer.integer(behavior.rawValue)
         writer.string(ttlText)
@@ -50,7 +61,11 @@ struct KeySession: TreeElement, Equatable {
         Self.write(checks, to: &writer)
         writer.integer(create)
         writer.integer(modify)
-        if !serviceChecks.isEmpty { Self.write(serviceChecks, to: &writer) }
+        if rowFormat >= Self.formatWithServiceChecks { Self.write(serviceChecks, to: &writer) }
+        if let owner {
+            writer.string(owner.taskID)
+            writer.string(owner.prefix)
+        }
         return writer.bytes
     }
 
@@ -67,7 +82,7 @@ struct KeySession: TreeElement, Equatable {
     init(row: [UInt8]) throws {
         var reader = ByteReader(row[...])
         let format: UInt8 = try reader.integer()
-        guard format == Self.format || format == Self.formatWithServiceChecks else {
+        guard (Self.format...Self.formatWithOwner).contains(format) else {
             throw StoreError(.unknownKind, "a session has an unknown format")
         }
         id = try reader.string()
@@ -83,8 +98,19 @@ struct KeySession: TreeElement, Equatable {
         for _ in 0..<(try reader.integer(UInt16.self)) { checks.append(try reader.string()) }
         create = try reader.integer()
         modify = try reader.integer()
-        guard format == Self.formatWithServiceChecks else { return }
+        guard format >= Self.formatWithServiceChecks else { return }
         for _ in 0..<(try reader.integer(UInt16.self)) { serviceChecks.append(try reader.string()) }
+        guard format == Self.formatWithOwner else { return }
+        owner = SessionOwner(taskID: try reader.string(), prefix: try reader.string())
+    }
+
+    /// Makes it the session of a task. It then depends on the task instead of the node's health, because a task runs on while its node
+    /// is silent. Its other checks are among those that the task has registered.
+    mutating func bind(to owner: SessionOwner) {
+        let scope = TaskScope(taskID: owner.taskID)
+        self.owner = owner
+        checks = checks.filter { $0 != CatalogCheck.nodeHealth }.map(scope.stored)
+        serviceChecks = serviceChecks.map(scope.stored)
     }
 }
 

@@ -3,7 +3,7 @@ public import Store
 
 /// The kind `session`: a session begins, sessions end, or delays of locks do. Who decides that it is time is the leader; the
 /// state knows no clock. The kind `session-2` is the same for sessions that depend on checks beside their node's health: leaders
-/// of former versions would not end them.
+/// of former versions would not end them. The kind `session-3` creates the session of a task.
 ///
 /// `format u8, operation u8`, then for `create` a session's row, for `destroy` `count u16` and ids, for `endDelays` `count u16`
 /// and pairs of key and revision.
@@ -29,7 +29,7 @@ public struct SessionCommand: CommandKind {
         case tooMany = 3
     }
 
-    private static let names = (first: "session", withChecks: "session-2")
+    private static let names = (first: "session", withChecks: "session-2", ofTask: "session-3")
 
     public let name: String
     public let level: Int
@@ -39,12 +39,14 @@ public struct SessionCommand: CommandKind {
     private init(name: String, level: Int) { (self.name, self.level) = (name, level) }
 
     static let withChecks = SessionCommand(name: names.withChecks, level: CommandLevel.workloads)
+    static let ofTask = SessionCommand(name: names.ofTask, level: CommandLevel.taskSessions)
 
     static func create(_ session: KeySession) -> Command {
         var writer = begin(.create)
         writer.raw(session.row)
-        return Command(
-            kind: session.otherChecks.isEmpty ? names.first : names.withChecks, payload: writer.bytes)
+        let kind: String =
+            session.owner != nil ? names.ofTask : session.otherChecks.isEmpty ? names.first : names.withChecks
+        return Command(kind: kind, payload: writer.bytes)
     }
 
     /// - Parameter ids: at most `Limits.batch`.

@@ -23,6 +23,8 @@ struct SessionDeadlines {
 
     /// Sessions that depend on checks beside their node's health.
     private(set) var dependent: [KeySession] = []
+    /// Sessions that belong to a task.
+    private(set) var owned: [KeySession] = []
     private var stamp: UInt64?
     private var sessions: [String: (ttl: Duration, deadline: Duration)] = [:]
     private var delays: [[UInt8]: Delayed] = [:]
@@ -38,6 +40,7 @@ struct SessionDeadlines {
         var sessions: [String: (ttl: Duration, deadline: Duration)] = [:]
         let all = state.all
         dependent = all.filter { !$0.otherChecks.isEmpty }
+        owned = all.filter { $0.owner != nil }
         for session in all where session.ttl > .zero {
             let deadline = self.sessions[session.id]?.deadline ?? now + session.ttl * Limits.lateness
             sessions[session.id] = (session.ttl, deadline)

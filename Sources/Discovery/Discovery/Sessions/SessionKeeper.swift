@@ -3,8 +3,8 @@ public import Platform
 public import Store
 import Synchronization
 
-/// Ends sessions that nobody renews, or whose node is down or one of whose checks is critical, delays of locks that are over, and prepared
-/// queries whose session has ended: on the leader, by replicated commands.
+/// Ends sessions that nobody renews, whose node is down, whose task has exited or one of whose checks is critical, delays of locks that are
+/// over, and prepared queries whose session has ended: on the leader, by replicated commands.
 public final class SessionKeeper: Sendable {
     enum Limits {
         /// How late an end may be noticed.
@@ -21,6 +21,8 @@ public final class SessionKeeper: Sendable {
     private let loop = Mutex<Task<Void, Never>?>(nil)
     /// The stamps of the nodes and sessions of which no session was found to have lost its node.
     private let settled = Mutex<[UInt64]>([])
+    /// The stamps of the tasks and sessions at the last search that found no session of an exited task.
+    private let settledTasks = Mutex<[UInt64]>([])
     /// The stamps of the prepared queries and sessions of which no query was found to have lost its session.
     private let settledQueries = Mutex<[UInt64]>([])
     private let log = Logger("sessions")
@@ -81,12 +83,14 @@ public final class SessionKeeper: Sendable {
         let snapshot = store.snapshot
         let sessions = snapshot.part(SessionState.self)
         let now = time.monotonic
-        let (due, dependent) = deadlines.withLock { deadlines -> (SessionDeadlines.Due, [KeySession]) in
+        let (due, dependent, owned) = deadlines.withLock {
+            deadlines -> (SessionDeadlines.Due, [KeySession], [KeySession]) in
             deadlines?.follow(sessions, now: now)
             let due = deadlines?.takeDue(now: now, limit: SessionCommand.Limits.batch, retry: Limits.retry)
-            return (due ?? .init(), deadlines?.dependent ?? [])
+            return (due ?? .init(), deadlines?.dependent ?? [], deadlines?.owned ?? [])
         }
         let lost = due.sessions + sessionsOfLostNodes(snapshot, sessions) + sessionsOfFailedChecks(dependent)
+            + sessionsOfExitedTasks(owned, snapshot)
         if !lost.isEmpty {
             log.info("sessions end", ["ids": lost.joined(separator: ",")])
             _ = try await proposer.propose(SessionCommand.destroy(lost).encoded)
@@ -132,6 +136,14 @@ public final class SessionKeeper: Sendable {
                 }
         }
         return failed.prefix(SessionCommand.Limits.batch).map(\.id)
+    }
+
+    private func sessionsOfExitedTasks(_ owned: [KeySession], _ snapshot: Snapshot) -> [String] {
+        let state = [snapshot.stamp(of: ClusterTask.self), snapshot.part(SessionState.self).stamp]
+        guard !owned.isEmpty, settledTasks.withLock({ $0 != state }) else { return [] }
+        let exited = owned.filter { $0.owner?.hasExited(in: snapshot) == true }
+        if exited.isEmpty { settledTasks.withLock { $0 = state } }
+        return exited.prefix(SessionCommand.Limits.batch).map(\.id)
     }
 
     /// A session that depends on its node's health is over when the node is down or was removed.
