@@ -16,7 +16,7 @@ struct ContainerDialer: Sendable {
         static let echoHeaders = 28
     }
 
-    private let namespace: NetworkNamespace
+    let namespace: NetworkNamespace
     private let pid: Int32
     private let hosts: String
     private let nameServer: IPv4Address?
@@ -67,6 +67,26 @@ struct ContainerDialer: Sendable {
             (trial.largestEcho, trial.mtu) = (try? Self.echo(address)) ?? (0, 0)
             return trial
         }
+    }
+
+    /// The container's own IP address that a name or an address stands for; nil if it stands for another one.
+    func ownAddress(_ host: String) async throws -> String? {
+        try await namespace.perform {
+            let candidates: [SocketAddress] =
+                try IPv6Address(host).map { [.ipv6($0, 0)] } ?? (self.addresses(of: host) ?? []).map { .ipv4($0, 0) }
+            guard !candidates.isEmpty else { throw EngineError(.notFound, "lookup \(host): no such host") }
+            return try candidates.first(where: Self.isLocal)?.hostText
+        }
+    }
+
+    /// Whether an interface of the calling thread's namespace has the address.
+    private static func isLocal(_ address: SocketAddress) throws -> Bool {
+        let flags = Int32(SOCK_DGRAM.rawValue | SOCK_CLOEXEC.rawValue)
+        let socket = Descriptor(owning: try checked(Glibc.socket(address.family, flags, 0), "socket"))
+        let number = socket.rawValue
+        let status: Int32 = try address.withSockaddr { Glibc.bind(number, $0, $1) }
+        _ = consume socket
+        return status == 0
     }
 
     /// Nil for a name that does not exist.

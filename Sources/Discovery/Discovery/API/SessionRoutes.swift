@@ -69,7 +69,7 @@ struct SessionRoutes {
         guard !owner.hasExited(in: snapshot), let id = snapshot.get(ClusterTask.self, owner.taskID)?.nodeID,
             let node = snapshot.get(Node.self, id)
         else { throw HTTPError(.forbidden, "Permission denied: task \(owner.taskID) has exited") }
-        return cluster.catalog?.keeper.current.node(id: id)?.name ?? node.discoveryName
+        return cluster.catalog?.keeper.current.node(id: id, expecting: node.discoveryName)?.name ?? node.discoveryName
     }
 
     /// The node by its name, which must be up.

@@ -70,7 +70,7 @@ public actor LocalServices {
         self.settings = settings
         nodeSource = node
         self.writer = writer
-        self.runner = CheckRunner(commands: runner, loop: loop)
+        self.runner = CheckRunner(commands: runner, sandboxes: settings.sandboxes, loop: loop)
         files = try RegistrationFiles(directory)
         var registry = LocalRegistry()
         for kept in try files.load() {
@@ -176,7 +176,7 @@ public actor LocalServices {
         }
     }
 
-    /// Looks periodically at this node's name, at its failures that the catalog lacks, and at the targets of aliases.
+    /// Looks periodically at this node's name, at exited tasks, at its failures that the catalog lacks, and at the targets of aliases.
     private func followAliases() async {
         var revision: UInt64?
         var unreported: Set<String> = []
@@ -184,6 +184,7 @@ public actor LocalServices {
             to: "follow aliases", on: loop.time, wokenBy: localChanges, rest: .fixed(Limits.aliasPause))
         await rounds.run {
             await lookAtNode()
+            await removeRegistrationsOfExitedTasks()
             await correctCatalog(unreported: &unreported)
             let current = catalog.current.revision
             if !registry.aliases.isEmpty, revision != current {
@@ -318,6 +319,8 @@ public struct LocalServicesSettings: Sendable {
     public var leader: @Sendable () async -> ManagerEndpoint? = { nil }
     /// Whether the container of a task of this node runs, and is not unhealthy.
     public var isTaskHealthy: @Sendable (_ taskID: String) async -> Bool = { _ in true }
+    /// The containers of this node's tasks; nil if it runs none.
+    public var sandboxes: (any TaskSandboxes)?
 
     public init(
         allowsScripts: Bool = false, datacenter: String = "dc1", dnsAddress: String? = nil,

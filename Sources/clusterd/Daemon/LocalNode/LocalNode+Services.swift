@@ -22,6 +22,7 @@ extension LocalNode {
                 return record?.isAlive == true && record?.health?.status != .unhealthy
             }
             let runner = NodeCheckRunner(containers: agent.engine.containers)
+            settings.sandboxes = runner
             let services = try await runOnThread(named: "services") { [configuration, discovery, settings] in
                 try LocalServices(
                     directory: configuration.dataDirectory + "/services", node: { discovery.ownNode },

@@ -14,52 +14,65 @@ extension LocalServices {
     public func respond(
         to request: HTTPRequest, within rights: CatalogRights = .all
     ) async throws -> HTTPResponse {
+        let route: AgentRoute = try Self.route(of: request)
+        await lookAtNode()
+        let response: HTTPResponse =
+            route.changesSomething
+            ? try await change(route, request, within: rights) : try await read(route, request, within: rights, of: nil)
+        return try await Self.finished(response, to: request)
+    }
+
+    /// - Throws: `HTTPError` for an unknown path, or a method that does not fit it.
+    static func route(of request: HTTPRequest) throws -> AgentRoute {
         try RequestScope.check(request)
         let route = try AgentRoute(path: request.path)
         let isRead = request.method == .get || request.method == .head
         guard route.changesSomething ? request.method == .put : isRead else {
             throw HTTPError.methodNotAllowed(request)
         }
-        await lookAtNode()
-        var response =
-            route.changesSomething
-            ? try await change(route, request, within: rights) : try await read(route, request, within: rights)
+        return route
+    }
+
+    /// Adds Consul's headers, and indents the body on request.
+    static func finished(_ response: HTTPResponse, to request: HTTPRequest) async throws -> HTTPResponse {
+        var response = response
         response.headers.add(DiscoveryAnswer.headers(index: 1, knowsLeader: true))
         return request.query.contains("pretty") ? try await JSONIndent.indented(response) : response
     }
 
     // MARK: Reading
 
-    private func read(
-        _ route: AgentRoute, _ request: HTTPRequest, within rights: CatalogRights
+    /// - Parameter task: the calling task, which sees only what it has registered; nil for other clients.
+    func read(
+        _ route: AgentRoute, _ request: HTTPRequest, within rights: CatalogRights, of task: TaskScope?
     ) async throws -> HTTPResponse {
         var readable = ReadableRecords(for: rights)
         switch route {
         case .node:
             try rights.check(.read, .agent, node.name)
-            return try .json(await ownself)
+            return try .json(await ownself(to: task))
         case .version: return try .json(["HumanVersion": Self.consulVersion, "SHA": "", "BuildDate": "", "FIPS": ""])
         case .members: return try Self.listed(await members(request.query, &readable), readable)
         case .services:
             let filter = try Self.filter(request.query, sample: ServiceFields(service: Self.sampleService))
-            let all = readable.only(shownServices) { $0.allows(.read, .service, $1.name) }
+            let all = readable.only(shown(to: task).services) { $0.allows(.read, .service, $1.name) }
             let services = all.filter { filter?.holds(for: ServiceFields(service: $0)) ?? true }
             return try Self.listed(
                 Dictionary(services.map { ($0.id, json($0)) }, uniquingKeysWith: { first, _ in first }), readable)
         case .checks:
             let sample = CatalogCheck(node: "", id: "", name: "", status: .passing)
             let filter = try Self.filter(request.query, sample: sample)
-            let all = readable.only(shownChecks) { $0.canReadOwner(of: $1.check) }
+            let all = readable.only(shown(to: task).checks) { $0.canReadOwner(of: $1.check) }
             let checks = all.filter { filter?.holds(for: $0.check) ?? true }
             return try Self.listed(
                 Dictionary(checks.map { ($0.check.id, $0) }, uniquingKeysWith: { first, _ in first }), readable)
-        case .service(let id): return try await service(id, request.query, within: rights)
+        case .service(let id): return try await service(id, request.query, within: rights, of: task)
         case .health(let id):
-            if let service = shownService(id) { try rights.check(.read, .service, service.name) }
-            return try health(id: id, asText: Self.wantsText(request))
+            if let service = shown(to: task).service(id) { try rights.check(.read, .service, service.name) }
+            return try health(id: id, shown(to: task), asText: Self.wantsText(request))
         case .healthByName(let name):
             try rights.check(.read, .service, name)
-            return try health(named: name, asText: Self.wantsText(request))
+            return try health(named: name, shown(to: task), asText: Self.wantsText(request))
         case .metrics:
             try rights.checkAll()
             return try await metrics(request)
@@ -91,37 +104,22 @@ extension LocalServices {
         AgentServiceJSON(service: service, datacenter: settings.datacenter)
     }
 
-    /// Registered services, without tasks of the cluster that run here: these register themselves.
-    private var shownServices: [CatalogService] {
-        let tasks = catalog.shown.instances(onNode: node.name).map(\.service).filter { $0.taskID != nil }
-        return Array(registry.services.values) + tasks
-    }
-
-    private var shownChecks: [AgentCheckJSON] {
-        let tasks = catalog.shown.instances(onNode: node.name).filter { $0.service.taskID != nil }
-            .flatMap { instance in instance.checks.filter { !$0.serviceID.isEmpty } }
-        return registry.checks.values.map { json($0) } + tasks.map { AgentCheckJSON($0) }
-    }
-
-    private func json(_ check: LocalRegistry.Check) -> AgentCheckJSON {
-        let service = registry.service(check.definition.serviceID)
-        return AgentCheckJSON(check.record(node: node.name, service: service), check.definition)
-    }
-
-    private func shownService(_ id: String) -> CatalogService? {
-        if let service = registry.service(id) { return service }
-        let task = catalog.shown.instance(onNode: node.name, id: id)?.service
-        return task?.taskID == nil ? nil : task
+    private func shown(to task: TaskScope?) -> ShownRegistrations {
+        guard let task else { return ShownRegistrations(registry: registry, catalog: catalog.shown, node: node.name) }
+        return ShownRegistrations(
+            registry: registry.part(of: task, rename: task.plain), catalog: Catalog(), node: node.name)
     }
 
     /// With `hash` it waits until the service is another one than the client knows.
     private func service(
-        _ id: String, _ query: HTTPQuery, within rights: CatalogRights
+        _ id: String, _ query: HTTPQuery, within rights: CatalogRights, of task: TaskScope?
     ) async throws -> HTTPResponse {
         let options = try ReadOptions(query)
         let end = now + (query["hash"] == nil ? .zero : options.waitWithJitter)
         while true {
-            guard let service = shownService(id) else { throw HTTPError(.notFound, "unknown service ID: \(id)") }
+            guard let service = shown(to: task).service(id) else {
+                throw HTTPError(.notFound, "unknown service ID: \(id)")
+            }
             try rights.check(.read, .service, service.name)
             var json = self.json(service)
             let hash = Digest.hex(Digest.sha256(try JSON.encode(json)).prefix(8))
@@ -135,21 +133,21 @@ extension LocalServices {
         }
     }
 
-    private var ownself: AgentSelfJSON {
-        get async {
-            let member = member(node, catalog.current, await settings.servers())
-            return AgentSelfJSON(
-                config: .init(
-                    datacenter: settings.datacenter, name: node.name, id: node.id, isServer: member.isServer,
-                    version: Self.consulVersion), member: member, meta: node.meta,
-                debugConfig: .init(dnsAddress: settings.dnsAddress),
-                stats: stats(isServer: member.isServer, leader: await settings.leader()))
-        }
+    /// A task does not get the node's labels, nor the address of the leader.
+    private func ownself(to task: TaskScope?) async -> AgentSelfJSON {
+        let member = member(node, catalog.current, await settings.servers())
+        return AgentSelfJSON(
+            config: .init(
+                datacenter: settings.datacenter, name: node.name, id: node.id, isServer: member.isServer,
+                version: Self.consulVersion), member: member, meta: task == nil ? node.meta : [:],
+            debugConfig: .init(dnsAddress: settings.dnsAddress),
+            stats: task == nil ? stats(isServer: member.isServer, leader: await settings.leader()) : [:])
     }
 
     private func stats(isServer: Bool, leader: ManagerEndpoint?) -> [String: [String: String]] {
-        [
-            "agent": ["checks": "\(shownChecks.count)", "services": "\(shownServices.count)"],
+        let shown: ShownRegistrations = shown(to: nil)
+        return [
+            "agent": ["checks": "\(shown.checks.count)", "services": "\(shown.services.count)"],
             "build": ["version": Self.consulVersion],
             "consul": [
                 "known_datacenters": "1", "server": "\(isServer)", "leader": "\(leader?.nodeID == node.id)",
@@ -191,13 +189,13 @@ extension LocalServices {
         request.headers["Accept"]?.hasPrefix(bytes: "text/plain") == true || request.query["format"] == "text"
     }
 
-    private func health(id: String, asText: Bool) throws -> HTTPResponse {
+    private func health(id: String, _ shown: ShownRegistrations, asText: Bool) throws -> HTTPResponse {
         if id.isEmpty { throw HTTPError(.badRequest, "Missing serviceID") }
-        guard let service = shownService(id) else {
+        guard let service = shown.service(id) else {
             return try Self.answer(
                 AgentHealthJSON.missing, .notFound, because: "ServiceId \(id) not found", asText: asText)
         }
-        let health = self.health(of: service)
+        let health = self.health(of: service, shown)
         return try Self.answer(health, Self.status(health.status), because: health.status, asText: asText)
     }
 
@@ -210,10 +208,10 @@ extension LocalServices {
         return response
     }
 
-    private func health(named name: String, asText: Bool) throws -> HTTPResponse {
+    private func health(named name: String, _ shown: ShownRegistrations, asText: Bool) throws -> HTTPResponse {
         if name.isEmpty { throw HTTPError(.badRequest, "Missing service Name") }
-        let all = shownServices.filter { CatalogName($0.name) == CatalogName(name) }.sorted { $0.id < $1.id }
-            .map { health(of: $0) }
+        let all = shown.services.filter { CatalogName($0.name) == CatalogName(name) }.sorted { $0.id < $1.id }
+            .map { health(of: $0, shown) }
         // The worst of them.
         let worst = all.max { Self.status($0.status).code < Self.status($1.status).code }
         let status = worst.map { Self.status($0.status) } ?? .notFound
@@ -221,16 +219,8 @@ extension LocalServices {
             all, status, because: worst?.status ?? "ServiceName \(name) Not Found", asText: asText)
     }
 
-    /// The node's own checks count too.
-    private func health(of service: CatalogService) -> AgentHealthJSON {
-        let id = CatalogName(exactly: service.id)
-        var checks = registry.checks(of: LocalRegistry.node).map { json($0) }
-        if service.taskID == nil {
-            checks += registry.checks(of: id).map { json($0) }
-        } else {
-            checks += (catalog.shown.instance(onNode: node.name, id: service.id)?.checks ?? [])
-                .filter { !$0.serviceID.isEmpty }.map { AgentCheckJSON($0) }
-        }
+    private func health(of service: CatalogService, _ shown: ShownRegistrations) -> AgentHealthJSON {
+        let checks: [AgentCheckJSON] = shown.checks(of: service)
         let isMaintained = checks.contains { $0.check.type == CheckDefinition.Kind.maintenance.rawValue }
         let worst = checks.map(\.check.status).max() ?? .passing
         return AgentHealthJSON(

@@ -68,27 +68,42 @@ extension LocalServices {
         if catalog.current.instance(onNode: node.name, id: id)?.service.taskID != nil {
             throw HTTPError(.badRequest, "Service ID \"\(id)\" belongs to a task of the cluster. Use another ID")
         }
+        for id in [id] + registration.checks.map(\.id) { try Self.checkNotOfTask(id) }
+        try await add(registration, request.query)
+    }
+
+    /// Stores a service with its checks.
+    func add(_ registration: ServiceRegistration, _ query: HTTPQuery) async throws {
         guard registry.services.count < LocalRegistry.Limits.services,
             registry.checks.count + registration.checks.count <= LocalRegistry.Limits.checks
         else {
             throw HTTPError(.serviceUnavailable, "this node has the maximum of services or checks. Deregister some")
         }
-        let replaces = request.query["replace-existing-checks"].map { ["", "true"].contains($0) } ?? false
+        let replaces = query["replace-existing-checks"].map { ["", "true"].contains($0) } ?? false
         registry.register(registration, replacesChecks: replaces, at: now)
-        try await keep(CatalogName(exactly: id))
+        try await keep(CatalogName(exactly: registration.service?.id ?? ""))
     }
 
     private func registerCheck(_ request: HTTPRequest, within rights: CatalogRights) async throws {
         let body = try await request.body.collect(upTo: ServiceRegistration.Limits.bodyBytes)
-        var check = try AgentRequest.decode(CheckDefinition.self, from: body)
-        if check.name.isEmpty { throw HTTPError(.badRequest, "Missing check name") }
-        if check.id.isEmpty { check.id = check.name }
-        check = try CheckRules.checked(check, allowsCommands: settings.allowsScripts)
+        let check = try CheckDefinition.request(body, allowsCommands: settings.allowsScripts)
+        try checkOwner(check.serviceID, within: rights)
+        try checkOwner(ofCheck: check.id, within: rights)
+        try Self.checkNotOfTask(check.id)
+        try await add(check)
+    }
+
+    private static func checkNotOfTask(_ id: String) throws(HTTPError) {
+        guard TaskScope(ofID: id) != nil else { return }
+        throw HTTPError(
+            .badRequest, "ID \"\(id)\" has the suffix that marks the registrations of a task. Use another ID")
+    }
+
+    /// Stores a check of a registered service, or of the node.
+    func add(_ check: CheckDefinition) async throws {
         guard check.serviceID.isEmpty || registry.service(check.serviceID) != nil else {
             throw HTTPError(.notFound, "ServiceID \"\(check.serviceID)\" does not exist")
         }
-        try checkOwner(check.serviceID, within: rights)
-        try checkOwner(ofCheck: check.id, within: rights)
         guard registry.checks.count < LocalRegistry.Limits.checks else {
             throw HTTPError(.serviceUnavailable, "this node has the maximum of checks. Deregister some")
         }

@@ -1,4 +1,3 @@
-import Curl
 import Glibc
 import Platform
 
@@ -39,11 +38,12 @@ struct CheckRunner: Sendable {
 
     let commands: any CheckCommandRunner
     let loop: EventLoop
-    private let transfers = TransferPool()
+    private let client: ProbeClient
     private let gate = Gate(width: Limits.runs)
 
-    init(commands: any CheckCommandRunner, loop: EventLoop) {
+    init(commands: any CheckCommandRunner, sandboxes: (any TaskSandboxes)? = nil, loop: EventLoop) {
         self.commands = commands
+        client = ProbeClient(sandboxes: sandboxes)
         self.loop = loop
     }
 
@@ -63,10 +63,10 @@ struct CheckRunner: Sendable {
     private func result(of check: CheckDefinition) async throws -> CheckResult {
         let timeout = check.timeout > .zero ? check.timeout : Limits.timeout
         switch check.kind {
-        case .http: return try await HTTPProbe.run(check, transfers, timeout: timeout, time: loop.time)
-        case .tcp: return try await TCPProbe.run(check, transfers, timeout: timeout)
-        case .udp: return try await UDPProbe.run(check, timeout: timeout)
-        case .grpc: return try await GRPCProbe.run(check, transfers, timeout: timeout)
+        case .http: return try await HTTPProbe.run(check, client, timeout: timeout, time: loop.time)
+        case .tcp: return try await TCPProbe.run(check, client, timeout: timeout)
+        case .udp: return try await UDPProbe.run(check, client, timeout: timeout)
+        case .grpc: return try await GRPCProbe.run(check, client, timeout: timeout)
         case .docker, .script: return try await command(check)
         case .ttl, .alias, .maintenance, nil:
             return CheckResult(status: .critical, output: "there is nothing to run for this check")

@@ -5,8 +5,7 @@ import Platform
 ///
 /// Source: grpc/doc/health-checking.md and PROTOCOL-HTTP2.md.
 enum GRPCProbe {
-    static func run(_ check: CheckDefinition, _ transfers: TransferPool, timeout: Duration) async throws -> CheckResult
-    {
+    static func run(_ check: CheckDefinition, _ client: ProbeClient, timeout: Duration) async throws -> CheckResult {
         let (place, service) = check.grpc.cut(byte: "/")
         let scheme = check.usesTLS ? "https" : "http"
         guard let place = HostAndPort(String(place)),
@@ -18,8 +17,7 @@ enum GRPCProbe {
         ]
         request.usesHTTP2 = true
         request.limit = 4_096
-        let response = try await transfers.send(
-            ProbeConnection.prepared(request, check, timeout: timeout), ProbeConnection.settings(check))
+        let response = try await client.send(request, for: check, timeout: timeout)
         if let problem = problem(of: response) { return CheckResult(status: .critical, output: problem) }
         return CheckResult(status: .passing, output: "gRPC check \(check.grpc): success")
     }

@@ -28,7 +28,7 @@ enum HTTPProbe {
     }
 
     static func run(
-        _ check: CheckDefinition, _ transfers: TransferPool, timeout: Duration, time: any TimeSource
+        _ check: CheckDefinition, _ client: ProbeClient, timeout: Duration, time: any TimeSource
     ) async throws -> CheckResult {
         let (address, authorization) = parts(of: check.http)
         guard let address, let method = method(of: check) else {
@@ -40,7 +40,7 @@ enum HTTPProbe {
         request.limit = CheckOutput.limit(of: check)
         request.acceptsPart = true
         let end = time.monotonic + timeout
-        var response = try await send(request, check, transfers, timeout: timeout)
+        var response = try await client.send(request, for: check, timeout: timeout)
         var redirects = 0
         while !check.disablesRedirects, let next = redirected(request, response) {
             redirects += 1
@@ -48,7 +48,7 @@ enum HTTPProbe {
                 return CheckResult(status: .critical, output: "stopped after \(Limits.redirects) redirects")
             }
             request = next
-            response = try await send(request, check, transfers, timeout: end - time.monotonic)
+            response = try await client.send(request, for: check, timeout: end - time.monotonic)
         }
         let output = CheckOutput.text(response.body, limit: request.limit)
         return CheckResult(
@@ -85,40 +85,5 @@ enum HTTPProbe {
             next.headers.removeAll { secret.contains($0.name.lowercased()) }
         }
         return next
-    }
-
-    private static func send(
-        _ request: TransferRequest, _ check: CheckDefinition, _ transfers: TransferPool, timeout: Duration
-    ) async throws -> TransferResponse {
-        try await transfers.send(
-            ProbeConnection.prepared(request, check, timeout: timeout), ProbeConnection.settings(check))
-    }
-}
-
-/// Common settings of all checks' connections.
-enum ProbeConnection {
-    /// Only the certificate is another's: the server is found by its address.
-    static func prepared(_ request: TransferRequest, _ check: CheckDefinition, timeout: Duration) -> TransferRequest {
-        var request = request
-        request.timeout = max(timeout, .milliseconds(1))
-        request.patience = timeout + .seconds(60)
-        // A connection that is kept would hide that no new one comes about.
-        request.sharesConnections = false
-        let address = request.address
-        guard address.scheme == "https", !check.tlsServerName.isEmpty,
-            let named = WebAddress("https://\(check.tlsServerName):\(address.port)\(address.target)")
-        else { return request }
-        request.address = named
-        request.route = HostAndPort(host: address.host, port: address.port).text
-        if !request.headers.contains(where: { $0.name.lowercased() == "host" }) {
-            request.headers.append(("Host", address.authority))
-        }
-        return request
-    }
-
-    static func settings(_ check: CheckDefinition) -> TransferSettings {
-        var settings = TransferSettings()
-        settings.verifies = !check.skipsVerification
-        return settings
     }
 }

@@ -4,11 +4,17 @@ import Platform
 
 /// A check by a UDP datagram: it is passing where anything comes back. The datagram is empty unless the check has a body.
 enum UDPProbe {
-    static func run(_ check: CheckDefinition, timeout: Duration) async throws -> CheckResult {
+    static func run(_ check: CheckDefinition, _ client: ProbeClient, timeout: Duration) async throws -> CheckResult {
         guard let place = HostAndPort(check.udp) else {
             return CheckResult(status: .critical, output: "'\(check.udp)' is not HOST:PORT")
         }
-        try await runOnThread(named: "udp-check") { try ask(place, Array(check.body.utf8), timeout) }
+        let message = Array(check.body.utf8)
+        if let target = try await client.target(place.host, of: check) {
+            let own = HostAndPort(host: target.address, port: place.port)
+            try await target.namespace.perform { try ask(own, message, timeout) }
+        } else {
+            try await runOnThread(named: "udp-check") { try ask(place, message, timeout) }
+        }
         return CheckResult(status: .passing, output: "UDP connect \(check.udp): Success")
     }
 

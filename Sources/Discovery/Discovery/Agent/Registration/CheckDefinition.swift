@@ -1,3 +1,5 @@
+import Curl
+import HTTP
 import Platform
 
 /// A check as clients register it, and as it is kept on disk: Consul's `CheckDefinition`.
@@ -72,6 +74,27 @@ struct CheckDefinition: Sendable, Hashable {
         if !aliasNode.isEmpty || !aliasService.isEmpty { return .alias }
         if !command.isEmpty { return container.isEmpty ? .script : .docker }
         return nil
+    }
+
+    /// The name or IP address that it connects to; nil if it makes no connection.
+    var host: String? {
+        switch kind {
+        case .http: HTTPProbe.address(of: self)?.host
+        case .tcp: HostAndPort(tcp)?.host
+        case .udp: HostAndPort(udp)?.host
+        case .grpc: HostAndPort(String(grpc.cut(byte: "/").before))?.host
+        case .ttl, .docker, .script, .alias, .maintenance, nil: nil
+        }
+    }
+
+    /// Parses the body of `PUT /v1/agent/check/register`.
+    ///
+    /// - Throws: `HTTPError` 400 in Consul's words.
+    static func request(_ body: [UInt8], allowsCommands: Bool) throws(HTTPError) -> CheckDefinition {
+        var check = try AgentRequest.decode(CheckDefinition.self, from: body)
+        if check.name.isEmpty { throw HTTPError(.badRequest, "Missing check name") }
+        if check.id.isEmpty { check.id = check.name }
+        return try CheckRules.checked(check, allowsCommands: allowsCommands)
     }
 
     /// The check that takes a node or a service out of use (Consul's maintenance mode).

@@ -35,6 +35,8 @@ struct LocalRegistry: Sendable {
     private var owned: [CatalogName: Set<CatalogName>] = [:]
     /// Checks that are an alias.
     private(set) var aliases: Set<CatalogName> = []
+    /// The IDs of the services that each task has registered.
+    private(set) var taskServices: [TaskScope: Set<CatalogName>] = [:]
     private var news = News()
 
     static let node = CatalogName(exactly: "")
@@ -60,6 +62,25 @@ struct LocalRegistry: Sendable {
         return service == nil && checks.isEmpty ? nil : ServiceRegistration(service: service, checks: checks)
     }
 
+    /// A copy with only the services that a task has registered, and their checks.
+    ///
+    /// - Parameter rename: gives the ID in the copy for a stored ID.
+    func part(of scope: TaskScope, rename: (String) -> String) -> LocalRegistry {
+        var part = LocalRegistry()
+        for id in taskServices[scope] ?? [] {
+            let name = CatalogName(exactly: rename(id.text))
+            part.services[name] = services[id]
+            part.services[name]?.id = name.text
+            for var check in checks(of: id) {
+                check.definition.id = rename(check.definition.id)
+                check.definition.serviceID = name.text
+                part.checks[CatalogName(exactly: check.definition.id)] = check
+                part.owned[name, default: []].insert(CatalogName(exactly: check.definition.id))
+            }
+        }
+        return part
+    }
+
     // MARK: Registration
 
     /// A service with its checks, new or in the place of the one with its ID. Checks that were there stand as before.
@@ -73,6 +94,7 @@ struct LocalRegistry: Sendable {
         let id = CatalogName(exactly: registration.service?.id ?? "")
         if let service = registration.service, services[id] != service {
             services[id] = service
+            if let scope = TaskScope(ofID: service.id) { taskServices[scope, default: []].insert(id) }
             news.registrations.insert(id)
             news.entries.insert(CatalogEntry(service: id))
             // The catalog shows its name and tags with its checks.
@@ -118,6 +140,10 @@ struct LocalRegistry: Sendable {
         guard services[id] != nil else { return false }
         for check in owned[id] ?? [] { removeCheck(check) }
         services[id] = nil
+        if let scope = TaskScope(ofID: id.text) {
+            taskServices[scope]?.remove(id)
+            if taskServices[scope]?.isEmpty == true { taskServices[scope] = nil }
+        }
         news.registrations.insert(id)
         news.entries.insert(CatalogEntry(service: id))
         return true

@@ -63,7 +63,11 @@ struct ServiceRegistration: Sendable, Hashable {
             throw HTTPError(
                 .badRequest, "Invalid Service Meta: Key contains invalid characters: '\(key.prefix(100))'")
         }
-        // The catalog would refuse it later, when nobody hears of it.
+        try checkSize(of: service)
+    }
+
+    /// Applies the limits of the catalog, which would refuse the service only after the client has its response.
+    static func checkSize(of service: CatalogService) throws(HTTPError) {
         var placed = service
         placed.node = "here"
         _ = try CatalogLimits.checked(.put(.service(placed)))

@@ -134,7 +134,7 @@ struct TaskRegistration {
     }
 
     /// On its first network; empty if it is on none, which is its node's.
-    private static func ownAddress(of task: ClusterTask) -> String {
+    static func ownAddress(of task: ClusterTask) -> String {
         let own = (task.networksAttachments ?? []).first {
             $0.network.spec.name != Network.ingressName && $0.network.spec.name != Network.proxyName
         }
