@@ -27,6 +27,7 @@ extension DiscoveryAPI {
         if request.method == .get { return try readDirectly(key, request.query) }
         guard cluster.isLeading, body.count <= KeyValueRoutes.Limits.valueBytes else { return .declined }
         let put = try KeyValueRoutes.Put(key, request.query)
+        try checkUse(ofSession: put.session)
         let isProposed = cluster.proposer.tryPropose(put.command(body).encoded) {
             [cluster, session = put.session] result in
             reply {

@@ -174,7 +174,9 @@ public struct DiscoveryAPI: Sendable {
         switch request.method {
         case .get where request.query.contains("watch"): return try watch(key, request.query)
         case .get, .head: return try await read(try KeyValueRoutes.read(key, request.query, for: rights), request)
-        case .put: return try await onLeader(request) { try await routes.put(key, request) }
+        case .put:
+            try checkUse(ofSession: request.query["acquire"] ?? request.query["release"] ?? "")
+            return try await onLeader(request) { try await routes.put(key, request) }
         case .delete: return try await onLeader(request) { try await routes.delete(key, request) }
         default: throw HTTPError.methodNotAllowed(request)
         }
@@ -239,6 +241,8 @@ public struct DiscoveryAPI: Sendable {
         guard request.method == .put else { throw HTTPError.methodNotAllowed(request) }
         let options = try readOptions(request)
         let (body, transaction) = try await TransactionRoutes.request(request)
+        if !transaction.catalog.isEmpty { try rights.checkDirectCatalogAccess() }
+        for operation in transaction.operations { try checkUse(ofSession: operation.session) }
         var onward = request
         onward.body = HTTPBody(body)
         guard transaction.isReadOnly, transaction.catalog.isEmpty else {
@@ -279,8 +283,9 @@ public struct DiscoveryAPI: Sendable {
             guard request.method == .put else { throw HTTPError.methodNotAllowed(request) }
             if verb == "create" {
                 let (completed, session) = try await SessionRoutes.completed(request, node: cluster.nodeName)
-                try rights.check(.write, .session, nodeName(session.node))
-                return try await onLeader(completed) { try await routes.create(session) }
+                let owner: SessionOwner? = rights.task.map(SessionOwner.init)
+                if owner == nil { try rights.check(.write, .session, nodeName(session.node)) }
+                return try await onLeader(completed) { try await routes.create(session, of: owner) }
             }
             guard !name.isEmpty else { throw HTTPError(.badRequest, "Missing session") }
             try await checkChange(ofSession: name)

@@ -57,7 +57,7 @@ enum DiscoveryRead: Hashable, Sendable {
             case .entry, .entries, .keys, .readable: []
             }
         var readable = ReadableRecords(for: rights)
-        let shown = readable.only(sessions) { $0.allows(.read, .session, $1.node) }
+        let shown = readable.only(sessions) { $0.canRead($1) }
         var answer = DiscoveryAnswer(index: state.lastChange, body: SessionJSON.list(shown))
         answer.hasGaps = readable.showsGaps
         return answer

@@ -66,10 +66,11 @@ struct SessionRoutes {
     /// The name of the task's node in the catalog. The node may be down.
     private func node(of owner: SessionOwner) throws(HTTPError) -> String {
         let snapshot = cluster.store.snapshot
-        guard !owner.hasExited(in: snapshot), let id = snapshot.get(ClusterTask.self, owner.taskID)?.nodeID,
-            let node = snapshot.get(Node.self, id)
-        else { throw HTTPError(.forbidden, "Permission denied: task \(owner.taskID) has exited") }
-        return cluster.catalog?.keeper.current.node(id: id, expecting: node.discoveryName)?.name ?? node.discoveryName
+        guard owner.fate(in: snapshot) == .alive, let node = snapshot.get(Node.self, owner.nodeID) else {
+            throw HTTPError(.forbidden, "Permission denied: task \(owner.taskID) has exited")
+        }
+        return cluster.catalog?.keeper.current.node(id: node.id, expecting: node.discoveryName)?.name
+            ?? node.discoveryName
     }
 
     /// The node by its name, which must be up.

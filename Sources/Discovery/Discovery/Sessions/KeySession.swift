@@ -48,8 +48,8 @@ struct KeySession: TreeElement, Equatable {
     var otherChecks: [String] { checks.filter { $0 != CatalogCheck.nodeHealth } + serviceChecks }
 
     /// `format u8, id, name, node, behavior u8, TTL text, TTL ns i64, delay ns i64, checks (u16 count), create u64,
-    /// modify u64`, from format 2 on checks of services (u16 count), and in format 3 the owner's task ID and prefix; strings after
-    /// their u32 length.
+    /// modify u64`, from format 2 on checks of services (u16 count), and in format 3 the owner's task ID, node ID and prefix;
+    /// strings after their u32 length.
     var row: [UInt8] {
         var writer = ByteWriter()
         writer.integer(rowFormat)
@@ -63,8 +63,7 @@ struct KeySession: TreeElement, Equatable {
         writer.integer(modify)
         if rowFormat >= Self.formatWithServiceChecks { Self.write(serviceChecks, to: &writer) }
         if let owner {
-            writer.string(owner.taskID)
-            writer.string(owner.prefix)
+            for text in [owner.taskID, owner.nodeID, owner.prefix] { writer.string(text) }
         }
         return writer.bytes
     }
@@ -101,7 +100,7 @@ struct KeySession: TreeElement, Equatable {
         guard format >= Self.formatWithServiceChecks else { return }
         for _ in 0..<(try reader.integer(UInt16.self)) { serviceChecks.append(try reader.string()) }
         guard format == Self.formatWithOwner else { return }
-        owner = SessionOwner(taskID: try reader.string(), prefix: try reader.string())
+        owner = SessionOwner(taskID: try reader.string(), nodeID: try reader.string(), prefix: try reader.string())
     }
 
     /// Makes it the session of a task. It then depends on the task instead of the node's health, because a task runs on while its node

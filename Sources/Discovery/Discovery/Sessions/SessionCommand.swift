@@ -39,7 +39,7 @@ public struct SessionCommand: CommandKind {
     private init(name: String, level: Int) { (self.name, self.level) = (name, level) }
 
     static let withChecks = SessionCommand(name: names.withChecks, level: CommandLevel.workloads)
-    static let ofTask = SessionCommand(name: names.ofTask, level: CommandLevel.taskSessions)
+    static let ofTask = SessionCommand(name: names.ofTask, level: CommandLevel.taskDiscovery)
 
     static func create(_ session: KeySession) -> Command {
         var writer = begin(.create)

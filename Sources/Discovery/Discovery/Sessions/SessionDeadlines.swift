@@ -6,6 +6,8 @@ struct SessionDeadlines {
     enum Limits {
         /// A session ends after that many of its TTLs without being renewed, as Consul's do: its client may be late.
         static let lateness = 2
+        /// How long the sessions of a task outlive its node's membership. A node that leaves says so before it stops its tasks.
+        static let abandonment = Duration.seconds(60)
     }
 
     /// Sessions to be ended now.
@@ -28,6 +30,8 @@ struct SessionDeadlines {
     private var stamp: UInt64?
     private var sessions: [String: (ttl: Duration, deadline: Duration)] = [:]
     private var delays: [[UInt8]: Delayed] = [:]
+    /// When the sessions end whose task's node has left the cluster.
+    private var abandoned: [String: Duration] = [:]
     /// Time before which nothing is due.
     private var earliest = Duration.zero
     /// Being ended: they cannot be renewed any more.
@@ -67,6 +71,14 @@ struct SessionDeadlines {
             sessions[id]?.deadline = now + session.ttl * Limits.lateness
         }
         return true
+    }
+
+    /// Starts the countdown for sessions whose task's node has left the cluster, and returns those for which it is over.
+    ///
+    /// - Parameter ids: all such sessions.
+    mutating func overdue(abandoned ids: [String], now: Duration) -> [String] {
+        abandoned = Dictionary(ids.map { ($0, abandoned[$0] ?? now + Limits.abandonment) }) { first, _ in first }
+        return ids.filter { abandoned[$0].map { $0 <= now } == true }
     }
 
     /// Takes what is due, at most `limit` of each, in the order of ids and keys; it is not named again before `retry`.

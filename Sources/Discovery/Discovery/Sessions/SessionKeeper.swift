@@ -21,7 +21,7 @@ public final class SessionKeeper: Sendable {
     private let loop = Mutex<Task<Void, Never>?>(nil)
     /// The stamps of the nodes and sessions of which no session was found to have lost its node.
     private let settled = Mutex<[UInt64]>([])
-    /// The stamps of the tasks and sessions at the last search that found no session of an exited task.
+    /// The stamps of the tasks and sessions at the last search that found all tasks with sessions alive.
     private let settledTasks = Mutex<[UInt64]>([])
     /// The stamps of the prepared queries and sessions of which no query was found to have lost its session.
     private let settledQueries = Mutex<[UInt64]>([])
@@ -89,8 +89,9 @@ public final class SessionKeeper: Sendable {
             let due = deadlines?.takeDue(now: now, limit: SessionCommand.Limits.batch, retry: Limits.retry)
             return (due ?? .init(), deadlines?.dependent ?? [], deadlines?.owned ?? [])
         }
-        let lost = due.sessions + sessionsOfLostNodes(snapshot, sessions) + sessionsOfFailedChecks(dependent)
-            + sessionsOfExitedTasks(owned, snapshot)
+        let lost =
+            due.sessions + sessionsOfLostNodes(snapshot, sessions) + sessionsOfFailedChecks(dependent)
+            + sessionsOfExitedTasks(owned, snapshot, now: now)
         if !lost.isEmpty {
             log.info("sessions end", ["ids": lost.joined(separator: ",")])
             _ = try await proposer.propose(SessionCommand.destroy(lost).encoded)
@@ -138,12 +139,16 @@ public final class SessionKeeper: Sendable {
         return failed.prefix(SessionCommand.Limits.batch).map(\.id)
     }
 
-    private func sessionsOfExitedTasks(_ owned: [KeySession], _ snapshot: Snapshot) -> [String] {
+    /// The session of a task ends with that task, and never because its node is silent: see `SessionOwner.Fate`.
+    private func sessionsOfExitedTasks(_ owned: [KeySession], _ snapshot: Snapshot, now: Duration) -> [String] {
         let state = [snapshot.stamp(of: ClusterTask.self), snapshot.part(SessionState.self).stamp]
         guard !owned.isEmpty, settledTasks.withLock({ $0 != state }) else { return [] }
-        let exited = owned.filter { $0.owner?.hasExited(in: snapshot) == true }
-        if exited.isEmpty { settledTasks.withLock { $0 = state } }
-        return exited.prefix(SessionCommand.Limits.batch).map(\.id)
+        let fates = Dictionary(grouping: owned) { $0.owner?.fate(in: snapshot) ?? .alive }
+        let exited: [String] = (fates[.exited] ?? []).map(\.id)
+        let abandoned: [String] = (fates[.abandoned] ?? []).map(\.id)
+        if exited.isEmpty, abandoned.isEmpty { settledTasks.withLock { $0 = state } }
+        let overdue: [String] = deadlines.withLock { $0?.overdue(abandoned: abandoned, now: now) ?? [] }
+        return Array((exited + overdue).prefix(SessionCommand.Limits.batch))
     }
 
     /// A session that depends on its node's health is over when the node is down or was removed.

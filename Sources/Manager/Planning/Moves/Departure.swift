@@ -67,7 +67,8 @@ struct DepartureRules {
         }
         guard let node = snapshot.get(Node.self, nodeID), !node.status.hasLeft else { return .orphaned }
         let isBound = snapshot.isBound(task)
-        if node.isLost(at: now), !isBound, !service.spec.waitsForLostNode { return .orphaned }
+        // A task with the discovery API may hold locks, which must not end before it has exited.
+        if node.isLost(at: now), !isBound, !service.spec.waitsForLostNode, !task.spec.usesDiscovery { return .orphaned }
         guard task.desiredState <= .running, service.spec.group == nil else { return nil }
         let isDown = node.status.state == .down
         if node.isDrained, !isDown, snapshot.isNeededToUnmount(service, on: nodeID) { return nil }

@@ -33,10 +33,10 @@ enum TaskReaper {
     }
 
     /// Whether nobody will hear of the task's end, because its node is lost. A task with data is kept: if the node returns, the next user
-    /// of its volumes must wait for it.
+    /// of its volumes must wait for it. So is one that may hold locks.
     private static func isLost(_ task: ClusterTask, _ draft: Draft) -> Bool {
         guard let node = task.nodeID.flatMap({ draft.snapshot.get(Node.self, $0) }) else { return false }
-        return node.isLost(at: draft.now) && task.boundVolumes == nil
+        return node.isLost(at: draft.now) && task.boundVolumes == nil && !task.spec.usesDiscovery
     }
 
     /// What a task left in volumes of its node outlives it.

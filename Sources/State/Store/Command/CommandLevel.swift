@@ -115,8 +115,6 @@ public enum CommandLevel {
     public static let taskDiscovery = 16
     /// `RejoinGrant`.
     public static let rejoinGrants = 16
-    /// Sessions that belong to a task.
-    public static let taskSessions = 16
     /// `DumpLoad`.
     public static let dumpLoads = 16
     /// `LearnedUsage`, and automatic moves that follow the update order.

@@ -59,7 +59,8 @@ final class TestAgent: Sendable {
 
     /// - Parameter servers: the IDs of the managers; the node itself is `n1`.
     init(
-        _ folder: String, clock: HandClock = HandClock(), allowsScripts: Bool = false, servers: Set<String> = ["n1"]
+        _ folder: String, clock: HandClock = HandClock(), allowsScripts: Bool = false, servers: Set<String> = ["n1"],
+        sandboxes: (any TaskSandboxes)? = nil
     ) async throws {
         self.clock = clock
         let loop = try EventLoop(name: "agent", time: clock)
@@ -75,9 +76,11 @@ final class TestAgent: Sendable {
                 .put(.service(CatalogService(node: "host1", id: "shop.1.x", name: "shop", taskID: "x"))),
                 .put(.check(CatalogCheck(node: "host1", id: "x", name: "x", status: .passing, serviceID: "shop.1.x"))),
             ], at: 1)
+        var settings = LocalServicesSettings(allowsScripts: allowsScripts, servers: { servers })
+        settings.sandboxes = sandboxes
         let services = try LocalServices(
             directory: folder, node: { node }, catalog: catalog, writer: writer, runner: Commands(), loop: loop,
-            settings: LocalServicesSettings(allowsScripts: allowsScripts, servers: { servers }))
+            settings: settings)
         self.services = services
         // On the loop from the first step, so that it runs once the loop has settled.
         run = Task(executorPreference: loop) { await services.run() }

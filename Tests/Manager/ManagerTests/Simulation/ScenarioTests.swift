@@ -242,6 +242,28 @@ import Testing
         #expect(start - back > Defaults.stopGrace)
     }
 
+    /// Its locks end with its record, also if its service is removed.
+    @Test func taskWithTheDiscoveryAPIIsKeptUntilItsLostNodeIsRemoved() throws {
+        var world = try World(seed: 7, nodes: 3)
+        for node in ["node1", "node2", "node3"] {
+            try world.change(Node.self, node) { $0.dispatchLevel = DispatchLevel.current }
+        }
+        for name in ["db", "old"] { try world.add(name, mode: .global, labels: [DiscoveryLabel.enable: "true"]) }
+        try world.settle()
+        let kept: [ClusterTask] = (world.running("db") + world.running("old")).filter { $0.nodeID == "node1" }
+        try world.stop("node1")
+        try world.settle()
+        try world.commit { $0.delete(Service.self, "old") }
+        try world.settle()
+        world.elapsed += .seconds(86_400)
+        try world.changeLeader()
+        try world.settle()
+        #expect(kept.map { world.snapshot.get(ClusterTask.self, $0.id)?.status.state } == [.running, .running])
+        try world.commit { $0.delete(Node.self, "node1") }
+        try world.settle()
+        #expect(kept.allSatisfy { world.snapshot.get(ClusterTask.self, $0.id)?.status.state.isTerminal ?? true })
+    }
+
     /// The node says so, and is not missed first.
     @Test func tasksOfANodeThatLeavesAreReplacedAtOnce() throws {
         var world = try world(.replicated(3))

@@ -9,6 +9,7 @@ extension CatalogRights {
     /// - Throws: `HTTPError` 403 for a service, node or check that is not the caller's.
     func admitted(_ changes: [CatalogChange], in catalog: Catalog) throws(HTTPError) -> [CatalogChange] {
         if isAll { return changes }
+        try checkDirectCatalogAccess()
         var admitted: [CatalogChange] = []
         /// Names of services that come with the checks, by their IDs.
         var services: [String: String] = [:]
@@ -45,6 +46,16 @@ extension CatalogRights {
             admitted.append(change)
         }
         return admitted
+    }
+
+    /// Tasks register only at their node: nobody would run the checks of other entries, or remove them when the task exits.
+    ///
+    /// - Throws: `HTTPError` 403 for a task.
+    func checkDirectCatalogAccess() throws(HTTPError) {
+        guard task != nil else { return }
+        throw TaskRegistrant.refusal(
+            "a task cannot change the catalog directly. Use /v1/agent/service/register and /v1/agent/service/deregister"
+        )
     }
 
     /// A check belongs to its service, or to its node if it is about no service.

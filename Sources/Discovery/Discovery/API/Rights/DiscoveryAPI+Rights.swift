@@ -32,13 +32,29 @@ extension DiscoveryAPI {
     nonisolated(nonsending) func checkChange(ofSession id: String) async throws {
         if rights.isAll { return }
         try await freshen()
+        if rights.task != nil { return try checkUse(ofSession: id) }
         if let session = cluster.store.snapshot.part(SessionState.self).session(id) {
             try rights.check(.write, .session, session.node)
         }
     }
+
+    /// A task may use only the sessions of its own stack. Other callers may lock keys with any session whose ID they know.
+    ///
+    /// - Throws: `HTTPError` 403.
+    func checkUse(ofSession id: String) throws(HTTPError) {
+        guard let task = rights.task, !id.isEmpty,
+            let session = cluster.store.snapshot.part(SessionState.self).session(id), !rights.canRead(session)
+        else { return }
+        throw HTTPError(.forbidden, "Permission denied: session \(id) was not created by a task of \(task.owner)")
+    }
 }
 
 extension CatalogRights {
+    func canRead(_ session: KeySession) -> Bool {
+        guard let task else { return allows(.read, .session, session.node) }
+        return session.owner?.prefix == task.owner.prefix
+    }
+
     /// A query without a name belongs to whoever knows its ID, as in Consul.
     func check(_ access: AccessPolicy.Access, _ query: PreparedQuery) throws(HTTPError) {
         if let name = query.name { try check(access, .query, name) }

@@ -14,28 +14,21 @@ extension LocalServices {
     public func respond(
         to request: HTTPRequest, within rights: CatalogRights = .all
     ) async throws -> HTTPResponse {
-        let route: AgentRoute = try Self.route(of: request)
-        await lookAtNode()
-        let response: HTTPResponse =
-            route.changesSomething
-            ? try await change(route, request, within: rights) : try await read(route, request, within: rights, of: nil)
-        return try await Self.finished(response, to: request)
-    }
-
-    /// - Throws: `HTTPError` for an unknown path, or a method that does not fit it.
-    static func route(of request: HTTPRequest) throws -> AgentRoute {
         try RequestScope.check(request)
         let route = try AgentRoute(path: request.path)
         let isRead = request.method == .get || request.method == .head
         guard route.changesSomething ? request.method == .put : isRead else {
             throw HTTPError.methodNotAllowed(request)
         }
-        return route
-    }
-
-    /// Adds Consul's headers, and indents the body on request.
-    static func finished(_ response: HTTPResponse, to request: HTTPRequest) async throws -> HTTPResponse {
-        var response = response
+        await lookAtNode()
+        var response: HTTPResponse
+        if let task = rights.task {
+            response = try await answer(route, request, of: TaskRegistrant(task))
+        } else if route.changesSomething {
+            response = try await change(route, request, within: rights)
+        } else {
+            response = try await read(route, request, within: rights, of: nil)
+        }
         response.headers.add(DiscoveryAnswer.headers(index: 1, knowsLeader: true))
         return request.query.contains("pretty") ? try await JSONIndent.indented(response) : response
     }

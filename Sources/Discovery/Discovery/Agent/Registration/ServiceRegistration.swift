@@ -137,6 +137,8 @@ extension ServiceRegistration: Codable {
             meta: try members.value("Meta") ?? [:], taggedAddresses: addresses.mapValues(\.value),
             weights: try members.value("Weights", as: Weights.self)?.value ?? CatalogService.Weights(),
             enableTagOverride: try members.flag("EnableTagOverride"))
+        let packed: ServiceAddress? = service?.taggedAddresses.removeValue(forKey: InstanceNetworks.tag)
+        service?.networks = packed.map(InstanceNetworks.init(packed:))
     }
 
     func encode(to encoder: any Encoder) throws {
@@ -152,7 +154,9 @@ extension ServiceRegistration: Codable {
         try put("Address", service.address)
         try put("Port", service.port)
         try put("Meta", service.meta)
-        try put("TaggedAddresses", service.taggedAddresses)
+        var addresses: [String: ServiceAddress] = service.taggedAddresses
+        addresses[InstanceNetworks.tag] = service.networks?.packed
+        try put("TaggedAddresses", addresses)
         try put("Weights", service.weights)
         try put("EnableTagOverride", service.enableTagOverride)
     }

@@ -1,34 +1,27 @@
-public import HTTP
-public import Model
+import HTTP
+import Model
 import Platform
 
 /// `/v1/agent/...` for tasks. Each task seems to have an agent of its own, which has only what that task has registered.
 extension LocalServices {
-    /// Answers a request below `/v1/agent/` from a task of this node. It needs no manager.
-    ///
-    /// - Throws: `HTTPError` with Consul's status and text: see `DiscoveryAPI.failure`.
-    public func respond(to request: HTTPRequest, from task: ClusterTask) async throws -> HTTPResponse {
-        let registrant = TaskRegistrant(task)
-        let scope: TaskScope = registrant.scope
-        let route: AgentRoute = try Self.route(of: request)
-        await lookAtNode()
-        let response: HTTPResponse
+    /// The task's scope takes the place of permissions: it can name only its own services and checks.
+    func answer(_ route: AgentRoute, _ request: HTTPRequest, of task: TaskRegistrant) async throws -> HTTPResponse {
+        let scope: TaskScope = task.scope
         switch route {
         case .node, .version, .services, .checks, .healthByName:
-            response = try await read(route, request, within: .all, of: scope)
-        case .service(let id): response = try await read(.service(scope.plain(id)), request, within: .all, of: scope)
-        case .health(let id): response = try await read(.health(id: scope.plain(id)), request, within: .all, of: scope)
+            return try await read(route, request, within: .all, of: scope)
+        case .service(let id): return try await read(.service(scope.plain(id)), request, within: .all, of: scope)
+        case .health(let id): return try await read(.health(id: scope.plain(id)), request, within: .all, of: scope)
         case .registerService, .registerCheck:
-            try await register(route, request, by: registrant)
-            response = HTTPResponse()
+            try await register(route, request, by: task)
+            return HTTPResponse()
         case .changeService(let action, let id):
-            response = try await change(.changeService(action, id: scope.stored(id)), request, within: .all)
+            return try await change(.changeService(action, id: scope.stored(id)), request, within: .all)
         case .changeCheck(let action, let id):
-            response = try await change(.changeCheck(action, id: scope.stored(id)), request, within: .all)
+            return try await change(.changeCheck(action, id: scope.stored(id)), request, within: .all)
         case .members, .metrics, .monitor, .reload, .leave, .maintenance, .join, .forceLeave:
             throw TaskRegistrant.refusal("this call is about the node. A task may use only its own services and checks")
         }
-        return try await Self.finished(response, to: request)
     }
 
     private func register(_ route: AgentRoute, _ request: HTTPRequest, by task: TaskRegistrant) async throws {
@@ -38,7 +31,13 @@ extension LocalServices {
             route == .registerService
             ? try ServiceRegistration.request(body, allowsCommands: true)
             : ServiceRegistration(checks: [try CheckDefinition.request(body, allowsCommands: true)])
-        let registration: ServiceRegistration = try task.adopted(requested, in: catalog.current)
+        let address: String = requested.service?.address ?? ""
+        var isOwnAddress: Bool = address.isEmpty
+        if !isOwnAddress {
+            isOwnAddress = (try? await settings.sandboxes?.target(address, inTask: task.scope.taskID)) != nil
+        }
+        let registration: ServiceRegistration = try task.adopted(
+            requested, isOwnAddress: isOwnAddress, in: catalog.current)
         try task.checkCount(adding: registration, to: registry)
         for check in registration.checks { try await checkTarget(of: check, task.scope) }
         // Other requests of the task may have been answered meanwhile.

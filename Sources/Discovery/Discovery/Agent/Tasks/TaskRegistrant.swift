@@ -10,28 +10,38 @@ struct TaskRegistrant: Sendable {
         static let checks = 16
     }
 
-    let scope: TaskScope
-    private let serviceName: String
-    private let stack: String?
-    /// On its first network; empty if it uses that of its host.
-    private let address: String
+    private static let grant: String = "The label \(DiscoveryLabel.enable).services.write allows other names"
 
-    init(_ task: ClusterTask) {
-        scope = TaskScope(taskID: task.id)
-        serviceName = task.serviceName
-        stack = task.labels?[StackLabel.name]
-        address = TaskRegistration.ownAddress(of: task)
+    let scope: TaskScope
+    private let task: TaskCaller
+
+    init(_ task: TaskCaller) {
+        scope = TaskScope(taskID: task.taskID)
+        self.task = task
     }
+
+    /// Nil for a service without a stack.
+    private var stack: String? { if case .stack(let name) = task.owner { name } else { nil } }
 
     /// The registration as the node stores it.
     ///
+    /// - Parameter isOwnAddress: whether the service has no address, or one that leads to the task. Other tasks then get the task's
+    ///   address on the network that they share with it, and otherwise the address as it is.
     /// - Throws: `HTTPError` 403 for what a task may not register, 400 for what is invalid.
-    func adopted(_ registration: ServiceRegistration, in catalog: Catalog) throws(HTTPError) -> ServiceRegistration {
+    func adopted(_ registration: ServiceRegistration, isOwnAddress: Bool, in catalog: Catalog) throws(HTTPError)
+        -> ServiceRegistration
+    {
         var adopted = ServiceRegistration(checks: [])
         if var service = registration.service {
             try checkName(service.name, in: catalog)
             service.id = scope.stored(service.id)
-            if service.address.isEmpty { service.address = address }
+            // `InstanceNetworks` separates its entries with commas.
+            if service.address.contains(byte: ",") { throw HTTPError(.badRequest, "Invalid service address") }
+            let given: [NetworkAddress] = task.networks.map {
+                NetworkAddress(networkID: $0.networkID, address: service.address)
+            }
+            service.networks = InstanceNetworks(isOwnAddress ? task.networks : given, port: service.port)
+            if service.address.isEmpty { service.address = task.networks.first?.address ?? "" }
             service.tagAddress()
             // Instances of the cluster's tasks have the same key. Clients cannot set it here, because it has dots.
             service.meta[StackLabel.name] = stack
@@ -78,9 +88,12 @@ struct TaskRegistrant: Sendable {
 
     /// A name in use belongs to the stack of its instances. An unused one must begin with the name of the stack.
     private func checkName(_ name: String, in catalog: Catalog) throws(HTTPError) {
-        if CatalogName(name) == CatalogName(serviceName) { return }
+        if CatalogName(name) == CatalogName(task.serviceName) || task.policy.allows(.write, .service, named: name) {
+            return
+        }
         guard let stack else {
-            throw Self.refusal("a service without a stack may register only its own name, '\(serviceName)'")
+            throw Self.refusal(
+                "a service without a stack may register only its own name, '\(task.serviceName)'. \(Self.grant)")
         }
         let instances: [CatalogInstance] = catalog.instances(of: name)
         guard instances.allSatisfy({ $0.service.meta[StackLabel.name] == stack }) else {
@@ -89,7 +102,7 @@ struct TaskRegistrant: Sendable {
         guard !instances.isEmpty || Self.isName(name, ofStack: stack) else {
             throw Self.refusal(
                 "a task of stack \(stack) may not register '\(name)'. Name the service \(stack), \(stack)-NAME or \(stack)_NAME, "
-                    + "with no underscore in NAME")
+                    + "with no underscore in NAME. \(Self.grant)")
         }
     }
 

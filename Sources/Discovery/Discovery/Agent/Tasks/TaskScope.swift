@@ -27,8 +27,3 @@ struct TaskScope: Sendable, Hashable {
         return String(id[..<at])
     }
 }
-
-extension CatalogService {
-    /// The ID of the task that has registered this instance; nil for the instance that a task is, and for those of other clients.
-    public var registeringTaskID: String? { taskID == nil ? TaskScope(ofID: id)?.taskID : nil }
-}

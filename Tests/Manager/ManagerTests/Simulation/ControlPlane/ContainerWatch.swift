@@ -18,6 +18,7 @@ struct ContainerWatch {
     private var stopping: [String: UInt64] = [:]
     private(set) var starts = 0
     private var begun: Set<String> = []
+    private var restarted: Set<String> = []
     /// The starts that nodes have made without a manager.
     private(set) var restarts = 0
 
@@ -26,6 +27,17 @@ struct ContainerWatch {
     mutating func look(at state: Snapshot) {
         for node in state.all(Node.self) where node.status.state == .down {
             lost.formUnion(state.tasks(onNode: node.id).filter { !$0.status.state.isTerminal }.map(\.id))
+        }
+    }
+
+    /// The locks of a task end with its record, so that must outlive its container. A container that its node has restarted is a new process,
+    /// and the report of the earlier exit may still be on its way.
+    func check(_ before: Snapshot, _ after: Snapshot) {
+        for id in running.keys.sorted() where !restarted.contains(id) {
+            guard before.get(ClusterTask.self, id)?.status.state.isTerminal == false,
+                after.get(ClusterTask.self, id)?.status.state.isTerminal != false
+            else { continue }
+            simulation.fail("\(id) would lose its locks while its container runs")
         }
     }
 
@@ -39,6 +51,7 @@ struct ContainerWatch {
         // A node that restarts a task has no manager. The managers may have heard of its end, and have replaced it.
         if !begun.insert(taskID).inserted {
             lost.insert(taskID)
+            restarted.insert(taskID)
             restarts += 1
             if task.jobIteration != nil { simulation.fail("\(taskID) of a job is restarted by \(nodeID)") }
         } else {

@@ -116,6 +116,7 @@ final class ControlPlaneSimulation: Transport, @unchecked Sendable {
             if time.leap != .zero || managers.contains(where: { $0.clock.error != .zero }) { watch.checksRest = false }
             look(at: before, after)
             watch.check(before, after, at: elapsed)
+            containers.check(before, after)
             volumes.check(before, after)
             backups.check(before, after)
             jobs.check(before, after)
