@@ -100,7 +100,7 @@ import Testing
         for check in checks {
             let alone: String = #"{"Name":"c","ServiceID":"api",\#(check)}"#
             #expect(await agent.ask(.put, "check/register", alone, within: task).status == 403, "\(check)")
-            let within: String = #"{"Name":"shop","Check":{\#(check)}}"#
+            let within: String = #"{"Name":"shop-api","Check":{\#(check)}}"#
             #expect(await agent.ask(.put, "service/register", within, within: task).status == 403, "\(check)")
         }
         #expect(await agent.ask(.put, "check/register", #"{"Name":"c","TTL":"1h"}"#, within: task).status == 403)
@@ -121,7 +121,7 @@ import Testing
                     CatalogService(node: "h", id: name, name: name, meta: stack.map { [StackLabel.name: $0] } ?? [:])))
         }
         var catalog = Catalog()
-        _ = catalog.apply(
+        catalog.apply(
             [
                 .put(.node(CatalogNode(name: "h", address: "10.0.0.1"))), instance("shop-eu", stack: "shop-eu"),
                 instance("shop-host", stack: nil), instance("billing", stack: "shop"),
