@@ -95,8 +95,7 @@ public actor LocalServices {
         alarms = [:]
         runs.cancelAll()
         await aliases
-        noting?.cancel()
-        await noting?.value
+        await flushResults()
     }
 
     var now: Duration { loop.time.monotonic }
@@ -205,6 +204,11 @@ public actor LocalServices {
         await lookAtNode()
         let steps = reconciliation.plan(
             registry, node: node, catalog.current, at: now, chance: .random(in: 0...1))
+        if steps.contains(where: { $0.entry.check.flatMap { TaskScope(ofID: $0.text) } != nil }) {
+            // A lock may depend on the result once the catalog has it. After a crash of the daemon, a result that is not on disk would
+            // count as critical and end that lock.
+            await flushResults()
+        }
         if !steps.isEmpty {
             do {
                 try await writer.write(steps.map(\.change))
@@ -287,6 +291,12 @@ public actor LocalServices {
             }
             noting = nil
         }
+    }
+
+    /// Writes the pending results of checks without the pause.
+    private func flushResults() async {
+        noting?.cancel()
+        await noting?.value
     }
 
     private func writeResults() async {
