@@ -70,7 +70,7 @@ public actor LocalServices {
         self.settings = settings
         nodeSource = node
         self.writer = writer
-        self.runner = CheckRunner(commands: runner, loop: loop)
+        self.runner = CheckRunner(commands: runner, sandboxes: settings.sandboxes, loop: loop)
         files = try RegistrationFiles(directory)
         var registry = LocalRegistry()
         for kept in try files.load() {
@@ -95,8 +95,7 @@ public actor LocalServices {
         alarms = [:]
         runs.cancelAll()
         await aliases
-        noting?.cancel()
-        await noting?.value
+        await flushResults()
     }
 
     var now: Duration { loop.time.monotonic }
@@ -176,7 +175,7 @@ public actor LocalServices {
         }
     }
 
-    /// Looks periodically at this node's name, at its failures that the catalog lacks, and at the targets of aliases.
+    /// Looks periodically at this node's name, at exited tasks, at its failures that the catalog lacks, and at the targets of aliases.
     private func followAliases() async {
         var revision: UInt64?
         var unreported: Set<String> = []
@@ -184,6 +183,7 @@ public actor LocalServices {
             to: "follow aliases", on: loop.time, wokenBy: localChanges, rest: .fixed(Limits.aliasPause))
         await rounds.run {
             await lookAtNode()
+            await removeRegistrationsOfExitedTasks()
             await correctCatalog(unreported: &unreported)
             let current = catalog.current.revision
             if !registry.aliases.isEmpty, revision != current {
@@ -204,6 +204,11 @@ public actor LocalServices {
         await lookAtNode()
         let steps = reconciliation.plan(
             registry, node: node, catalog.current, at: now, chance: .random(in: 0...1))
+        if steps.contains(where: { $0.entry.check.flatMap { TaskScope(ofID: $0.text) } != nil }) {
+            // A lock may depend on the result once the catalog has it. After a crash of the daemon, a result that is not on disk would
+            // count as critical and end that lock.
+            await flushResults()
+        }
         if !steps.isEmpty {
             do {
                 try await writer.write(steps.map(\.change))
@@ -288,6 +293,12 @@ public actor LocalServices {
         }
     }
 
+    /// Writes the pending results of checks without the pause.
+    private func flushResults() async {
+        noting?.cancel()
+        await noting?.value
+    }
+
     private func writeResults() async {
         let (now, wall) = (now, loop.time.wall)
         let work = unnoted.filter { registry.registration(of: $0) != nil }
@@ -318,6 +329,8 @@ public struct LocalServicesSettings: Sendable {
     public var leader: @Sendable () async -> ManagerEndpoint? = { nil }
     /// Whether the container of a task of this node runs, and is not unhealthy.
     public var isTaskHealthy: @Sendable (_ taskID: String) async -> Bool = { _ in true }
+    /// The containers of this node's tasks; nil if it runs none.
+    public var sandboxes: (any TaskSandboxes)?
 
     public init(
         allowsScripts: Bool = false, datacenter: String = "dc1", dnsAddress: String? = nil,

@@ -63,7 +63,11 @@ struct ServiceRegistration: Sendable, Hashable {
             throw HTTPError(
                 .badRequest, "Invalid Service Meta: Key contains invalid characters: '\(key.prefix(100))'")
         }
-        // The catalog would refuse it later, when nobody hears of it.
+        try checkSize(of: service)
+    }
+
+    /// Applies the limits of the catalog, which would refuse the service only after the client has its response.
+    static func checkSize(of service: CatalogService) throws(HTTPError) {
         var placed = service
         placed.node = "here"
         _ = try CatalogLimits.checked(.put(.service(placed)))
@@ -133,6 +137,8 @@ extension ServiceRegistration: Codable {
             meta: try members.value("Meta") ?? [:], taggedAddresses: addresses.mapValues(\.value),
             weights: try members.value("Weights", as: Weights.self)?.value ?? CatalogService.Weights(),
             enableTagOverride: try members.flag("EnableTagOverride"))
+        let packed: ServiceAddress? = service?.taggedAddresses.removeValue(forKey: InstanceNetworks.tag)
+        service?.networks = packed.map(InstanceNetworks.init(packed:))
     }
 
     func encode(to encoder: any Encoder) throws {
@@ -148,7 +154,9 @@ extension ServiceRegistration: Codable {
         try put("Address", service.address)
         try put("Port", service.port)
         try put("Meta", service.meta)
-        try put("TaggedAddresses", service.taggedAddresses)
+        var addresses: [String: ServiceAddress] = service.taggedAddresses
+        addresses[InstanceNetworks.tag] = service.networks?.packed
+        try put("TaggedAddresses", addresses)
         try put("Weights", service.weights)
         try put("EnableTagOverride", service.enableTagOverride)
     }
