@@ -53,14 +53,14 @@ let sources: [[Target]] = [
         module(
             "Releases",
             on: [
-                "Backups", "ControlAPI", "Dispatcher", "Planning", "Stacks", "Compose", "Scheduler", "APIClient",
-                "Access", "Store", "RouteLabels", "NetworkPolicy", "Model", "DockerAPI", "HTTP", "Channels", "Platform",
+                "Backups", "ControlAPI", "Dispatcher", "Planning", "Stacks", "Compose", "Scheduler", "Discovery",
+"APIClient",                "Access", "Store", "RouteLabels", "NetworkPolicy", "Model", "DockerAPI", "HTTP", "Channels", "Platform",
             ]),
         module(
             "Backups",
             on: [
-                "ControlAPI", "Dispatcher", "Planning", "Stacks", "Compose", "Scheduler", "APIClient", "Access",
-                "Store", "NetworkPolicy", "Model", "DockerAPI", "HTTP", "Platform",
+                "ControlAPI", "Dispatcher", "Planning", "Stacks", "Compose", "Scheduler", "Discovery", "APIClient",
+"Access",                "Store", "NetworkPolicy", "Model", "DockerAPI", "HTTP", "Platform",
             ]),
         module(
             "Users",
@@ -235,7 +235,7 @@ let testTargets: [[Target]] = [
             "ReleasesTests",
             of: [
                 "Monitoring", "Releases", "Backups", "ControlAPI", "Dispatcher", "Planning", "Stacks", "Compose",
-                "APIClient", "Store", "RouteLabels", "Model", "HTTP", "Platform", "ManagerTestSupport",
+                "Discovery", "APIClient", "Store", "RouteLabels", "Model", "HTTP", "Platform", "ManagerTestSupport",
             ]),
         tests(
             "BackupsTests",

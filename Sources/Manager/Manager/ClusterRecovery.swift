@@ -33,6 +33,7 @@ public struct ClusterRecovery: Sendable {
     )
         async throws
     {
+        if recovery != nil { try await StackKeys.removeExcluded(from: store.snapshot, through: proposer) }
         for attempt in 1...attempts {
             var transaction = Transaction(store.snapshot, at: now)
             try recovery?.noteGaps(in: &transaction)

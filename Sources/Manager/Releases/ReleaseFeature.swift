@@ -37,6 +37,7 @@ package struct ReleaseFeature: LeaderFeature {
         StackSettingsRoutes.register(in: &leader)
         StackUpgradeRoutes.register(in: &leader)
         StackRestoreRoutes.register(in: &leader)
+        StackKeyRoutes.register(in: &leader)
         OwnerRoutes.register(in: &leader)
         NetworkGrants.register(in: &leader)
         GitRelayRoutes.register(in: &leader)
@@ -47,6 +48,7 @@ package struct ReleaseFeature: LeaderFeature {
     package func check(_ spec: ServiceSpec) throws {
         try spec.checkSleepLabel()
         try ImageUpdatePolicy.check(spec)
+        try StackKeyRules.check(spec)
     }
 
     package func check(_ service: Service, after former: Service?, in view: AccessView) throws {
@@ -55,6 +57,7 @@ package struct ReleaseFeature: LeaderFeature {
             if service.spec.isOneTimeCommand { try view.snapshot.refuseMixedData(in: stack) }
         }
         try PreviewRules.check(service.spec, view.snapshot)
+        try StackKeyRules.check(service.spec, after: former?.spec, in: view)
     }
 
     package func noteRemoval(of service: Service, level: Int, in transaction: inout Transaction) throws {

@@ -23,6 +23,11 @@ public struct Snapshot: Sendable {
         return part
     }
 
+    /// The part of that type; nil if the schema does not have it.
+    package func registeredPart<Part: StatePart>(_ type: Part.Type) -> Part? {
+        schema.partIndex(type).flatMap { parts[$0] as? Part }
+    }
+
     /// The object of that id.
     public func get<Object: ClusterObject>(_ type: Object.Type, _ id: String) -> Object? {
         tables[position(of: type)].row(id).map { TableSchema.typed($0, type).object }

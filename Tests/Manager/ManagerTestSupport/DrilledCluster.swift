@@ -172,6 +172,8 @@ struct DrilledCluster {
         case .readState(_, let drillID):
             let failure = stateFailure
             try world.commit { try DrillPlanner.noteState(failure, drillID: drillID, in: &$0) }
+        case .restoreKeys(let drillID): try world.commit { try DrillPlanner.noteKeys(nil, drillID: drillID, in: &$0) }
+        case .removeKeys(let stack): Issue.record("this store has no keys, also none of \(stack)")
         case .removeVolume(let name, let nodeID):
             guard world.machines[nodeID]?.isUp == true else { return }
             disks[nodeID]?.removeAll { $0.name == name }

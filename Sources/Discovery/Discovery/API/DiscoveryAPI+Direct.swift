@@ -27,7 +27,8 @@ extension DiscoveryAPI {
         if request.method == .get { return try readDirectly(key, request.query) }
         guard cluster.isLeading, body.count <= KeyValueRoutes.Limits.valueBytes else { return .declined }
         let put = try KeyValueRoutes.Put(key, request.query)
-        let isProposed = cluster.proposer.tryPropose(put.command(body).encoded) {
+        let command = try put.command(body, within: StackQuota(of: rights.task, in: cluster.store))
+        let isProposed = cluster.proposer.tryPropose(command.encoded) {
             [cluster, session = put.session] result in
             reply {
                 do {

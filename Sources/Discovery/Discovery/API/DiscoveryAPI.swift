@@ -174,7 +174,7 @@ public struct DiscoveryAPI: Sendable {
         switch request.method {
         case .get where request.query.contains("watch"): return try watch(key, request.query)
         case .get, .head: return try await read(try KeyValueRoutes.read(key, request.query, for: rights), request)
-        case .put: return try await onLeader(request) { try await routes.put(key, request) }
+        case .put: return try await onLeader(request) { try await routes.put(key, request, of: rights.task) }
         case .delete: return try await onLeader(request) { try await routes.delete(key, request) }
         default: throw HTTPError.methodNotAllowed(request)
         }
@@ -242,7 +242,10 @@ public struct DiscoveryAPI: Sendable {
         var onward = request
         onward.body = HTTPBody(body)
         guard transaction.isReadOnly, transaction.catalog.isEmpty else {
-            return try await onLeader(onward) { try await TransactionRoutes(cluster: cluster).run(transaction) }
+            return try await onLeader(onward) {
+                try StackQuota(of: rights.task, in: cluster.store)?.check(transaction.operations)
+                return try await TransactionRoutes(cluster: cluster).run(transaction)
+            }
         }
         return try await readNow(
             options, isLarge: { _ in transaction.readsTrees },

@@ -1,4 +1,5 @@
 import HTTP
+import Model
 import Platform
 import Store
 
@@ -65,8 +66,12 @@ struct KeyValueRoutes {
             session = operation.namesSession ? query[conditions[0]] ?? "" : ""
         }
 
-        func command(_ value: [UInt8]) -> Command {
-            KeyValueCommand.command(
+        /// - Parameter quota: that of the calling task; nil for other callers.
+        func command(_ value: [UInt8], within quota: StackQuota?) throws(HTTPError) -> Command {
+            try quota?.check([
+                StackQuota.Write(key: Array(key.utf8), valueBytes: value.count, isLock: operation.namesSession)
+            ])
+            return KeyValueCommand.command(
                 operation, key: Array(key.utf8), value: value, flags: flags, expected: expected, session: session)
         }
     }
@@ -80,7 +85,7 @@ struct KeyValueRoutes {
             })
     }
 
-    nonisolated(nonsending) func put(_ key: String, _ request: HTTPRequest) async throws -> DiscoveryAnswer {
+    nonisolated(nonsending) func put(_ key: String, _ request: HTTPRequest, of task: TaskCaller?) async throws -> DiscoveryAnswer {
         let put = try Put(key, request.query)
         let value: [UInt8]
         do {
@@ -88,7 +93,8 @@ struct KeyValueRoutes {
         } catch let error as HTTPError where error.status == .contentTooLarge {
             throw HTTPError(.contentTooLarge, "Request body too large, max size: \(Limits.valueBytes) bytes")
         }
-        return try await propose(put.command(value), session: put.session)
+        let command = try put.command(value, within: StackQuota(of: task, in: cluster.store))
+        return try await propose(command, session: put.session)
     }
 
     nonisolated(nonsending) func delete(_ key: String, _ request: HTTPRequest) async throws -> DiscoveryAnswer {

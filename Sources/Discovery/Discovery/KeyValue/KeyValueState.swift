@@ -33,6 +33,8 @@ public struct KeyValueState: StatePart {
     private(set) var forgottenLock: UInt64 = 0
     /// Sessions and the keys that they hold.
     private var holds = OrderedTree<Hold>()
+    /// The keys of each stack that has some.
+    private(set) var usages = OrderedTree<KeyUsage>()
 
     public init() {}
 
@@ -81,6 +83,20 @@ public struct KeyValueState: StatePart {
             return bytes <= limit
         }
         return bytes > limit
+    }
+
+    /// The number and size of the keys that begin with the prefix. Those of a stack are known, and others are counted up to a limit.
+    func usage(below prefix: ArraySlice<UInt8>, countingUpTo limit: Int) -> KeyUsage {
+        var usage = KeyUsage(prefix: Array(prefix))
+        if KeyUsage.ownerPrefix(of: prefix) == prefix { return usages.find(prefix) ?? usage }
+        newest.visit(from: prefix) { version in
+            guard version.key.starts(with: prefix) else { return false }
+            guard let bytes = version.usedBytes else { return true }
+            usage.count += 1
+            usage.bytes += bytes
+            return usage.count <= limit
+        }
+        return usage
     }
 
     /// The versions after a revision, oldest first, until `body` returns false; of those up to `compacted` none.
@@ -147,10 +163,20 @@ public struct KeyValueState: StatePart {
     private mutating func noteNewest(_ version: KeyVersion, insteadOf old: KeyVersion?) {
         if let old, old.isHeld { holds.remove(Hold(session: old.session, key: Array(old.key))) }
         if version.isHeld { holds.put(Hold(session: version.session, key: Array(version.key))) }
+        if let prefix = KeyUsage.ownerPrefix(of: version.key) { count(version.usedBytes, old?.usedBytes, below: prefix) }
         versionsHash &+= Self.hash(version)
         guard version.modify > compacted else { return }
         history.append(version)
         historyBytes += version.rowCount
+    }
+
+    /// Updates a stack's usage by the new and the old size of a key. Nil is the size of a key that does not exist.
+    private mutating func count(_ new: Int?, _ old: Int?, below prefix: ArraySlice<UInt8>) {
+        guard new != old else { return }
+        var usage = usages.find(prefix) ?? KeyUsage(prefix: Array(prefix))
+        usage.count += (new == nil ? 0 : 1) - (old == nil ? 0 : 1)
+        usage.bytes += (new ?? 0) - (old ?? 0)
+        if usage.count == 0 { usages.remove(prefix) } else { usages.put(usage) }
     }
 
     private func isNewest(_ version: KeyVersion) -> Bool {

@@ -11,6 +11,9 @@ enum DrillCall: Hashable, Sendable {
     case removeVolume(String, nodeID: String)
     /// Reads the managers' state and the images of a backup.
     case readState(backupID: String, drillID: String)
+    /// Gives the copy the keys that its stack has in the backup.
+    case restoreKeys(drillID: String)
+    case removeKeys(stack: String)
 }
 
 /// Takes drills from phase to phase, one at a time. Second stacks do not wait for their turn. Pure.
@@ -67,6 +70,17 @@ enum DrillPlanner {
         try transaction.put(drill)
     }
 
+    /// Stores the result of `DrillCall.restoreKeys`, unless the drill is decided.
+    static func noteKeys(_ failure: String?, drillID: String, in transaction: inout Transaction) throws {
+        guard var drill = transaction.get(Drill.self, drillID), drill.outcome == nil else { return }
+        drill.awaitsKeys = nil
+        if let failure {
+            drill.decide(.failed, "the keys of the backup cannot be restored: \(failure)", at: transaction.now)
+            try transaction.announce(drill)
+        }
+        try transaction.put(drill)
+    }
+
     /// A recovery needs the state and the images too. Drills of several stacks read those of one backup once.
     ///
     /// - Returns: no call once they were read.
@@ -99,6 +113,7 @@ enum DrillPlanner {
         case .waiting:
             drill = try StackCopy.write(for: drill, in: &transaction, features: features)
             drill.phase = .restoring(since: now)
+        case .restoring where drill.awaitsKeys == true: return [.restoreKeys(drillID: drill.id)] + reading
         case .restoring(let since):
             try DrillRestore.plan(&drill, since: since, in: &transaction)
         case .starting(let since):

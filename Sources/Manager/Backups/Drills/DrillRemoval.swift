@@ -1,4 +1,5 @@
 import ControlAPI
+import Discovery
 import Model
 import Planning
 import Platform
@@ -32,7 +33,9 @@ struct DrillRemoval {
             }
         }
         try cancelRestores(in: &transaction)
-        removeVolumes(in: &transaction)
+        let busy = unfinished
+        removeVolumes(besides: busy, in: &transaction)
+        removeKeys(besides: busy)
     }
 
     /// The ID of the drill that has made an object, if the object is no longer needed.
@@ -70,9 +73,18 @@ struct DrillRemoval {
         }
     }
 
+    /// Keys are removed when no task can write them again.
+    private mutating func removeKeys(besides busy: Set<String>) {
+        for case .stack(let stack) in snapshot.keyOwners {
+            let owner = unneeded(DrillName.drillID(in: stack + "_")) ?? abandoned.first { $0.keptName == stack }?.id
+            guard let owner, !busy.contains(owner) else { continue }
+            unfinished.insert(owner)
+            calls.append(.removeKeys(stack: stack))
+        }
+    }
+
     /// Volumes come last, when no task or restore can create them again.
-    private mutating func removeVolumes(in transaction: inout Transaction) {
-        let busy = unfinished
+    private mutating func removeVolumes(besides busy: Set<String>, in transaction: inout Transaction) {
         for record in snapshot.all(ClusterVolume.self, where: { owner(ofVolume: $0.volume) != nil }) {
             guard let owner = owner(ofVolume: record.volume), !busy.contains(owner) else { continue }
             if record.state != .present || snapshot.read(Node.self, record.nodeID, \.status.hasLeft) != false {

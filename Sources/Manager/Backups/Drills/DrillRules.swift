@@ -1,5 +1,6 @@
 import Compose
 import ControlAPI
+import Discovery
 import Model
 import Planning
 import Platform
@@ -54,6 +55,7 @@ enum DrillRules {
         let snapshot = transaction.snapshot
         guard !snapshot.stackNames.contains(where: { $0.lowercased() == name.lowercased() }),
             snapshot.releases(of: name).isEmpty, !snapshot.has(StackSettings.self, name),
+            snapshot.keyCount(of: .stack(name)) == 0,
             !snapshot.contains(Drill.self, where: { $0.keptName == name && !$0.hasEnded })
         else { throw Refusal(.invalid, "a stack \(name) exists already. Choose another name") }
         var drill = Drill(id: id, of: stack, at: transaction.now)

@@ -11,8 +11,9 @@ package import Store
 package struct ServiceCopy {
     private static let keptLabels = Set(
         Isolation.labelNames + PolicyLabels.names + [
-            PinnedImage.builtLabel, GroupLabels.orderLabel, GroupLabels.onceLabel,
-        ])
+            PinnedImage.builtLabel, GroupLabels.orderLabel, GroupLabels.onceLabel, DiscoveryLabel.enable,
+            BackupLabel.excludeKeys,
+        ] + DiscoveryLimits.Kind.allCases.map(\.rawValue))
     /// Labels with which the managers, proxies or catalogs would take the copy for the service itself.
     private static let droppedPrefixes = ["martlet.", "traefik.", "com.docker.compose.", "SERVICE_"]
     private static let restartDelay: Duration = .seconds(2)

@@ -66,6 +66,7 @@ struct StackCopy {
         drill.awaitedServiceIDs = started.filter {
             $0.spec.group?.role != .before && (drill.keptName == nil || mounts[$0.id]?.hasData == true)
         }.map(copyID)
+        if started.contains(where: \.spec.usesDiscovery) { drill.awaitsKeys = true }
         if drill.awaitedServiceIDs.isEmpty { drill.isPartial = true }
         let more = drill.notes.count - Self.noteLimit
         if more > 0 { drill.notes = drill.notes.prefix(Self.noteLimit) + ["and \(more) more notes"] }

@@ -7,11 +7,11 @@ extension Snapshot {
     /// The services with a stack's label.
     package func services(of stack: String) -> [Service] { all(Service.self) { $0.spec.stack == stack } }
 
-    /// The owner of a stack that is deployed. A removed one keeps its owner only while its variables are stored.
+    /// The owner of a stack that is deployed. A removed one keeps its owner only while its variables or keys are stored.
     func owner(of stack: String) -> StackSettings.Owner? {
         guard let record = get(StackSettings.self, stack), let owner = record.owner else { return nil }
         let exists =
-            record.preview != nil || !record.variables.isEmpty || !releases(of: stack).isEmpty
+            record.preview != nil || !record.variables.isEmpty || record.keptForVolumes != nil || !releases(of: stack).isEmpty
             || contains(Service.self) { $0.spec.stack == stack }
         return exists ? owner : nil
     }
@@ -40,13 +40,14 @@ extension Transaction {
     /// Names the owner of a stack that is being deployed for the first time. A removed stack that comes back keeps its owner and
     /// its variables.
     package mutating func found(stack: String, for owner: StackSettings.Owner) throws {
+        let hasOwner = snapshot.owner(of: stack) != nil
         if var record = get(StackSettings.self, stack), record.keptForVolumes != nil,
             snapshot.services(of: stack).isEmpty
         {
             record.keptForVolumes = nil
             try put(record)
         }
-        guard snapshot.owner(of: stack) == nil else { return }
+        guard !hasOwner else { return }
         try setOwner(of: stack, to: snapshot.presentOwner(of: stack) ?? owner)
     }
 

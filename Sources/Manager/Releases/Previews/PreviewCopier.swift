@@ -1,6 +1,8 @@
 import APIClient
+import Backups
 import Compose
 import ControlAPI
+import Discovery
 import HTTP
 import Model
 import Planning
@@ -29,6 +31,7 @@ struct PreviewCopier {
     /// - Throws: `Refusal` or `Failure` if a volume cannot get its data.
     func run() async throws {
         guard let parent = api.snapshot.dataSource(ofPreview: release.stack) else { return }
+        try await copyKeys(from: parent)
         var reported: Set<String> = []
         var restores: [String] = []
         var firstAttempts: [String: Duration] = [:]
@@ -59,6 +62,18 @@ struct PreviewCopier {
             }
             try await clock.pause(for: pauses.next())
         }
+    }
+
+    /// The preview gets the keys once, before it has services that could have changed them.
+    private func copyKeys(from parent: String) async throws {
+        let snapshot = api.snapshot
+        guard stack.services.contains(where: \.spec.usesDiscovery), snapshot.services(of: release.stack).isEmpty,
+            snapshot.keyCount(of: .stack(parent)) > 0
+        else { return }
+        try AccessView(snapshot, tokenID: release.tokenID).checkRight(toDataOf: parent)
+        try await StackKeys.transfer(from: parent, in: snapshot, to: release.stack, in: snapshot)
+            .apply(to: api.store, through: api.proposer)
+        report(.init("copied the keys of \(parent), without its locks"))
     }
 
     private static func checkOutcome(of restores: [String], in snapshot: Snapshot) throws(Refusal) {

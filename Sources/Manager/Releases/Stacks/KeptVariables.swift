@@ -1,5 +1,6 @@
 import Compose
 import ControlAPI
+import Discovery
 import Model
 import Planning
 import Platform
@@ -35,6 +36,7 @@ struct KeptVariables: Sendable {
 extension Transaction {
     /// Deletes the record of a removed stack. While the stack has data, its variables stay, because they may be the only copy of that
     /// data's passwords. So do the owner and the labels, which decide who may read them. Nothing stays that could deploy it again.
+    /// A stack with keys always keeps its record, because another team would otherwise get the keys with the name.
     ///
     /// - Parameter marks: whether all managers have `CommandLevel.variableUse`. Without the mark, only `stack rm` deletes the variables.
     mutating func retire(stack: String, marks: Bool) throws {
@@ -43,7 +45,8 @@ extension Transaction {
         let specs = snapshot.services(of: stack).map(\.spec) + released.map(\.spec)
         let mounts = specs.flatMap { $0.taskTemplate.containerSpec?.mounts ?? [] }.filter { $0.readOnly != true }
         let volumes = Set(mounts.compactMap(\.volumeName) + (record.keptForVolumes ?? [])).sorted()
-        guard !record.variables.isEmpty, snapshot.hasData(of: stack, orIn: volumes) else {
+        let hasKeys = snapshot.keyCount(of: .stack(stack)) > 0
+        guard hasKeys || !record.variables.isEmpty && snapshot.hasData(of: stack, orIn: volumes) else {
             return delete(StackSettings.self, stack)
         }
         var kept = StackSettings(of: stack, at: record.createdAt)
@@ -66,8 +69,9 @@ extension Snapshot {
             && services(of: record.id).isEmpty
     }
 
-    /// Whether a volume or a directory of a node has data of a stack. That of a node that is down counts too.
+    /// Whether a stack has keys, or data in a volume or a directory of a node. That of a node that is down counts too.
     fileprivate func hasData(of stack: String, orIn volumes: [String]) -> Bool {
+        if keyCount(of: .stack(stack)) > 0 { return true }
         let slotPrefix = stack.lowercased() + "_"
         return contains(ClusterVolume.self) { record in
             record.volume.labels?[StackLabel.name] == stack || volumes.contains(record.volume.name)

@@ -78,6 +78,9 @@ struct ReleaseRoutes: Sendable {
         }
         leader.delete("/cluster/stacks/{name}", .write(.service, .byLabels, reach: .never)) { api, request in
             let routes = try await Self(api, request)
+            if !request.query.flag("keepPreview") {
+                try await StackKeyRoutes.removeKeys(ofPreview: routes.stack, api, request)
+            }
             try await api.update { transaction in
                 try AccessView(transaction.snapshot, for: request).checkOwner(of: routes.stack)
                 guard

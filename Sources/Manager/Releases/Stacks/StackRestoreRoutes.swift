@@ -3,6 +3,7 @@ import Access
 import Backups
 import Compose
 import ControlAPI
+import Discovery
 import DockerAPI
 import HTTP
 import Model
@@ -36,6 +37,9 @@ struct StackRestoreRoutes {
             let saved = routes.saved.services(of: routes.stack).filter { !$0.spec.isOneTimeCommand }.compactMap(\.name)
             let omitted = Set(saved).subtracting(spec.stack.services.map(\.name))
             plan.omitted = omitted.isEmpty ? nil : omitted.sorted()
+            if [routes.saved, api.snapshot].contains(where: { $0.keyCount(of: .stack(routes.stack)) > 0 }) {
+                plan.hasKeys = true
+            }
             return try .json(plan)
         }
         leader.post("/cluster/stacks/{name}/restore", write) { try await Self(ReleaseWriter($0, $1)).restore() }
@@ -54,11 +58,8 @@ struct StackRestoreRoutes {
         }
         for backup in candidates.reversed().prefix(Self.attempts) {
             let saved = try await archive.state(of: backup)
-            let services = saved.services(of: stack)
             // The stack of another owner is as if it were not there.
-            guard !services.isEmpty, services.allSatisfy({ view.allows(.write, $0) }),
-                saved.get(StackSettings.self, stack).map({ $0.isBlank || view.allows(.write, $0) }) != false
-            else { continue }
+            guard view.mayRestore(stack, from: saved) else { continue }
             (self.writer, self.archive, self.backup, self.saved) = (writer, archive, backup, saved)
             return
         }

@@ -228,7 +228,7 @@ extension Transaction {
         guard let newest = snapshot.releases(of: stack).last else {
             let isEmpty = !snapshot.contains(Service.self) { $0.spec.stack == stack }
             if isEmpty, let record = get(StackSettings.self, stack), record.isBlank, record.parent == nil {
-                delete(StackSettings.self, stack)
+                try retire(stack: stack, marks: marks)
             }
             return
         }

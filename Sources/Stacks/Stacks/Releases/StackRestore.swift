@@ -7,6 +7,8 @@ package struct StackRestore: Codable, Sendable {
     package var failedRelease: Int?
     /// The services that it had then, and that do not come back; nil for none.
     package var omitted: [String]?
+    /// True if the stack has keys, now or in the backup.
+    package var hasKeys: Bool?
 
     package init(backupID: String, services: [String]) {
         self.backupID = backupID
@@ -16,6 +18,7 @@ package struct StackRestore: Codable, Sendable {
     enum CodingKeys: String, CodingKey {
         case backupID = "BackupID"
         case services = "Services"
+        case hasKeys = "HasKeys"
         case failedRelease = "FailedRelease"
         case omitted = "Omitted"
     }

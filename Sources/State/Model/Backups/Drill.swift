@@ -85,6 +85,8 @@ public struct Drill: ClusterObject {
     public var awaitedServiceIDs: [String] = []
     /// The reading of the managers' state and the images of its backup; nil until it has ended, or if they were read before.
     public var stateCheck: Check?
+    /// True until the copy has the keys of the backup; nil if it needs none. Needs `CommandLevel.taskDiscovery`.
+    public var awaitsKeys: Bool?
     /// Whether its result can be `partial` at best.
     public var isPartial = false
     /// What it leaves out or replaces, in words.

@@ -11,6 +11,7 @@ public struct TaskCaller: Codable, Sendable, Hashable {
     public let networks: [NetworkAddress]
     /// Write access to the owner's keys, and what its labels grant.
     public let policy: AccessPolicy
+    public let limits: DiscoveryLimits
 
     /// Nil for a task without the label, or without a node.
     public init?(_ task: ClusterTask) {
@@ -22,6 +23,7 @@ public struct TaskCaller: Codable, Sendable, Hashable {
         serviceName = task.serviceName
         self.nodeID = nodeID
         self.owner = owner
+        limits = DiscoveryLimits(labels: task.spec.containerSpec?.labels)
         networks = task.networkAddresses
         let own = AccessPolicy.Rule(kind: .key, access: .write, prefix: owner.prefix)
         policy = AccessPolicy(rules: [own] + DiscoveryLabel.rules(in: task.spec.containerSpec?.labels))

@@ -21,6 +21,11 @@ extension SettingTable {
         // Prometheus requests this page from the containers.
         "martlet.metrics.port martlet.metrics.path": .init(.runsCommand, preview: .drop),
         "martlet.backup.timeout": .init(.claims, preview: .drop),
+        "martlet.backup.exclude-keys": .harmless,
+        """
+        martlet.discovery.max-keys martlet.discovery.max-size martlet.discovery.max-sessions
+        martlet.discovery.max-requests
+        """: .init(.claims, preview: .drop),
         "martlet.image.update martlet.image.rollback martlet.image.group": .init(.runsCommand, preview: .drop),
         """
         martlet.priority martlet.ports.local martlet.ports.addresses

@@ -22,7 +22,7 @@ enum BackupRestore: Command {
             .value(
                 "as", "NAME", "Restore into a new volume, or with --stack as a second, isolated stack. No task stops"),
             .flag("empty", "On another node, start the tasks without those of their volumes that have no backup"),
-            .flag("keep-data", "For a removed stack: bring back only the stack, and leave its volumes as they are"),
+            .flag("keep-data", "For a removed stack: bring back only the stack, and leave its volumes and keys as they are"),
             .flag("plan", "Show what would be restored, without changing anything"),
             .flag("yes", short: "y", "Replace the volume without a question"),
             .flag("detach", short: "d", "Do not wait"),
@@ -33,6 +33,7 @@ enum BackupRestore: Command {
             "On another node, the other volumes of these tasks are restored too.",
             "A service with the label martlet.backup.load loads its dump before it gets requests.",
             "--stack and --service take the newest backup that has all of their data.",
+            "--stack also restores the stack's keys in the key-value store, after its volumes. Locks stay as they are.",
             "A stack that was removed comes back whole, with its variables, keys, secrets and images.",
         ],
         examples: [
@@ -82,17 +83,22 @@ enum BackupRestore: Command {
             let rows = try await session.volumeBackups(named: nil, in: nil, of: scope)
             return try await cancel(targets(of: rows.map(\.value), in: session), called: title, in: session)
         }
-        if let stack = scope.stack, try await session.engine.services(inStack: stack).isEmpty {
-            if try await RemovedStack(name: stack, arguments: arguments, session: session).restore() { return }
+        var keys: StackKeyRestore?
+        if let stack = scope.stack {
+            let services = try await session.engine.services(inStack: stack)
+            if services.isEmpty, try await RemovedStack(name: stack, arguments: arguments, session: session).restore() {
+                return
+            }
+            if services.contains(where: \.spec.usesDiscovery) { keys = StackKeyRestore(stack: stack) }
         }
         guard !arguments.flag("keep-data") else { throw arguments.usage("--keep-data is for a stack that was removed") }
-        try await run(OperationRequest(), at: ["restore"], scope: scope, arguments, in: session)
+        try await run(OperationRequest(), at: ["restore"], scope: scope, keys: keys, arguments, in: session)
     }
 
     /// Shows the plan, asks before data is replaced, and restores from the backup that the plan has named.
     static func run(
         _ wanted: OperationRequest, at path: [String], scope: BackupScope = BackupScope(), from origin: String? = nil,
-        _ arguments: Arguments, in session: Session
+        keys: StackKeyRestore? = nil, _ arguments: Arguments, in session: Session
     ) async throws {
         func send(isPlan: Bool, backupID: String?) async throws -> [OperationSummary] {
             var request = wanted
@@ -103,24 +109,33 @@ enum BackupRestore: Command {
                 [OperationSummary].self, ["cluster", "volume-backups"] + path,
                 query: scope.query + (backupID.map { [("backup", $0)] } ?? []), method: .post, json: request)
         }
-        let plans = try await send(isPlan: true, backupID: arguments.value("backup"))
+        var plans: [OperationSummary] = []
+        do { plans = try await send(isPlan: true, backupID: arguments.value("backup")) } catch let error as EngineError
+            where error.isNotFound && keys != nil
+        {
+            session.console.line(Terminal.harmless("no volume is restored: \(error.message)"))
+        }
         for plan in plans {
             session.console.line(
                 Terminal.harmless("\(plan.plan), from \(origin ?? "the backup \(plan.backupID ?? "")")"))
             for slot in plan.loads ?? [] { session.console.line(Terminal.harmless("load the dump of \(slot)")) }
             session.console.warn(of: plan.warnings)
         }
+        let changedKeys = try await keys?.plan(from: plans.first?.backupID ?? arguments.value("backup"), in: session)
         guard !arguments.flag("plan") else { return }
         let replacing = plans.filter { !$0.source.isEmpty }
         let isLoading = plans.contains { $0.loads != nil }
-        if !replacing.isEmpty || isLoading {
+        if !replacing.isEmpty || isLoading || changedKeys != nil {
             let lost = Set(replacing.filter { $0.source != $0.target }.map(\.source)).sorted()
             let warning = lost.map { "If \($0) is lost, turn it off first. " }.joined()
             try await arguments.confirm("\(warning)Go back to this backup?", in: session)
         }
-        let begun = try await send(isPlan: false, backupID: plans.first?.backupID)
-        guard !arguments.flag("detach") else { return }
-        try await OperationWait.run(begun, in: session)
+        let begun = plans.isEmpty ? [] : try await send(isPlan: false, backupID: plans.first?.backupID)
+        let waits = !arguments.flag("detach") && !begun.isEmpty
+        if waits { try await OperationWait.run(begun, in: session) }
+        // After the volumes, so that a failed or cancelled restore leaves the keys as they are.
+        try await changedKeys?.run(in: session)
+        guard waits else { return }
         try await LoadWait.run(for: begun.flatMap { $0.loads ?? [] }, in: session)
     }
 

@@ -42,10 +42,12 @@ struct RemovedStack {
                 "bring back the stack \(name) with \(plan.services.joined(separator: ", ")) and its variables, from the backup \(plan.backupID)"
             ))
         let scope = BackupScope(stack: name, service: nil)
+        let keys = plan.hasKeys == true ? StackKeyRestore(stack: name, backupID: plan.backupID) : nil
         if !arguments.flag("keep-data"),
-            try await !session.volumeBackups(named: nil, in: arguments.value("backup"), of: scope).isEmpty
+            try await !session.volumeBackups(named: nil, in: arguments.value("backup"), of: scope).isEmpty || keys != nil
         {
-            try await BackupRestore.run(OperationRequest(), at: ["restore"], scope: scope, arguments, in: session)
+            try await BackupRestore.run(
+                OperationRequest(), at: ["restore"], scope: scope, keys: keys, arguments, in: session)
         }
         guard !arguments.flag("plan") else { return true }
         let progress = try await session.showing("fetching the source and the images") {

@@ -14,7 +14,7 @@ enum StackRemove: Command {
             .value("timeout", "DURATION", "How long to wait for tasks to end, so that networks can go (default 2m)"),
             .flag(
                 "volumes", short: "v",
-                "Also remove the stack's volumes with their data, and its kept logs, on all nodes. Lists them and asks first"
+                "Also remove the stack's volumes with their data, its keys and its kept logs, on all nodes. Lists them and asks first"
             ),
             .flag("variables", "Also remove the stack's variables, although its data stays. Asks first about secrets"),
             .flag("plan", "List what would be removed, without removing anything"),
@@ -25,7 +25,7 @@ enum StackRemove: Command {
         ],
         notes: [
             "A service is removed after those that depend on it have stopped, and global services last.",
-            "Without --volumes, volumes stay, because they may hold data. Only those of a preview are removed.",
+            "Without --volumes, volumes and keys stay, because they may hold data. Only those of a preview are removed.",
             "--volumes keeps folders of nodes, external volumes, shares, and volumes that other services name. Backups stay too.",
             "The variables stay until the stack's volumes and directories are deleted, because they may be the passwords of that data. The next deployment has them.",
             "The previews of a stack are stacks of their own, and stay until their time is over.",
@@ -56,12 +56,15 @@ enum StackRemove: Command {
                 try await arguments.confirmAfterPartialRestore(
                     of: stack, "Remove the releases, and keep the data as it is?", in: session)
             }
-            let volumes = arguments.flag("volumes") ? try await agreedVolumes(of: stack, arguments, session) : []
+            let keys = try await countKeys(of: stack, session)
+            let volumes =
+                arguments.flag("volumes") ? try await agreedVolumes(of: stack, keys: keys, arguments, session) : []
             do { try await remove(stack, timeout, session, volumes: volumes) } catch {
                 // A stack that was removed without --volumes may have nothing left but its logs.
                 if arguments.flag("volumes") { _ = try? await removeLogs(of: stack, session) }
                 throw error
             }
+            if keys > 0, settings?.stack.preview == nil { try await conclude(keysOf: stack, arguments, session) }
             if arguments.flag("volumes") { try await removeLogs(of: stack, session) }
             if settings?.stack.variables.isEmpty == false { try await conclude(variablesOf: stack, arguments, session) }
             let releases = (try? await session.engine.fetch([StackRelease].self, ["cluster", "stacks"])) ?? []
@@ -69,6 +72,23 @@ enum StackRemove: Command {
                 session.console.line("the preview \(release.stack) stays until its time is over")
             }
         }
+    }
+
+    /// The number of the stack's keys in the key-value store. Managers of earlier versions know of none.
+    private static func countKeys(of stack: String, _ session: Session) async throws -> Int {
+        do {
+            let path = ["cluster", "stacks", stack, "keys"]
+            return try await session.engine.fetch([String: Int].self, path)["Keys"] ?? 0
+        } catch let error as EngineError where error.isUnknownCall { return 0 }
+    }
+
+    /// Removes the keys with `--volumes`, and says what became of them.
+    private static func conclude(keysOf stack: String, _ arguments: Arguments, _ session: Session) async throws {
+        guard arguments.flag("volumes") else {
+            return session.console.line("keys of \(stack) stay. 'clusterctl stack rm --volumes \(stack)' removes them with its volumes")
+        }
+        try await session.engine.call(.delete, ["cluster", "stacks", stack, "keys"])
+        session.console.line("keys of \(stack) removed")
     }
 
     /// Removes the variables if nothing needs them any more or the user has asked for that, and says what became of them.
@@ -119,12 +139,18 @@ enum StackRemove: Command {
             "- the variables of \(stack)" + (arguments.flag("variables") ? "" : ", once its data is deleted"))
         guard arguments.flag("volumes") else { return session.console.line("Its volumes stay.") }
         session.console.line("- the kept logs of \(stack)")
+        showKeys(try await countKeys(of: stack, session), of: stack, in: session)
         VolumeRemoval(of: stack, services.map(\.spec), among: try await VolumeRemoval.list(in: session)).show(
             in: session)
     }
 
-    /// Lists the volumes of a stack, and asks whether to remove them.
-    private static func agreedVolumes(of stack: String, _ arguments: Arguments, _ session: Session) async throws
+    private static func showKeys(_ count: Int, of stack: String, in session: Session) {
+        guard count > 0 else { return }
+        session.console.line("- \(count == 1 ? "1 key" : "\(count) keys") below \(KeyOwner.stack(stack).prefix)")
+    }
+
+    /// Lists the volumes and keys of a stack, and asks whether to remove them.
+    private static func agreedVolumes(of stack: String, keys: Int, _ arguments: Arguments, _ session: Session) async throws
         -> [VolumeSummary]
     {
         func plan() async throws -> VolumeRemoval {
@@ -133,7 +159,8 @@ enum StackRemove: Command {
         }
         let shown = try await plan()
         shown.show(in: session)
-        guard !shown.removed.isEmpty else { return [] }
+        showKeys(keys, of: stack, in: session)
+        guard !shown.removed.isEmpty || keys > 0 else { return [] }
         try await arguments.confirm(
             "Remove \(stack) with this data? Snapshots, standby copies and kept logs go too.", in: session)
         return try await plan().removed(alsoBy: shown)
