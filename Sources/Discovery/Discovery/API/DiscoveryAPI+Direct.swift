@@ -27,6 +27,7 @@ extension DiscoveryAPI {
         if request.method == .get { return try readDirectly(key, request.query) }
         guard cluster.isLeading, body.count <= KeyValueRoutes.Limits.valueBytes else { return .declined }
         let put = try KeyValueRoutes.Put(key, request.query)
+        try checkUse(ofSession: put.session)
         let command = try put.command(body, within: StackQuota(of: rights.task, in: cluster.store))
         let isProposed = cluster.proposer.tryPropose(command.encoded) {
             [cluster, session = put.session] result in
