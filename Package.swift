@@ -54,13 +54,14 @@ let sources: [[Target]] = [
             "Releases",
             on: [
                 "Backups", "ControlAPI", "Dispatcher", "Planning", "Stacks", "Compose", "Scheduler", "Discovery",
-"APIClient",                "Access", "Store", "RouteLabels", "NetworkPolicy", "Model", "DockerAPI", "HTTP", "Channels", "Platform",
+                "APIClient", "Access", "Store", "RouteLabels", "NetworkPolicy", "Model", "DockerAPI", "HTTP",
+                "Channels", "Platform",
             ]),
         module(
             "Backups",
             on: [
                 "ControlAPI", "Dispatcher", "Planning", "Stacks", "Compose", "Scheduler", "Discovery", "APIClient",
-"Access",                "Store", "NetworkPolicy", "Model", "DockerAPI", "HTTP", "Platform",
+                "Access", "Store", "NetworkPolicy", "Model", "DockerAPI", "HTTP", "Platform",
             ]),
         module(
             "Users",
@@ -234,8 +235,9 @@ let testTargets: [[Target]] = [
         tests(
             "ReleasesTests",
             of: [
-                "Monitoring", "Releases", "Backups", "ControlAPI", "Dispatcher", "Planning", "Stacks", "Compose",
-                "Discovery", "APIClient", "Store", "RouteLabels", "Model", "HTTP", "Platform", "ManagerTestSupport",
+                "Daemon", "Monitoring", "Releases", "Backups", "ControlAPI", "Dispatcher", "Planning", "Stacks",
+                "Compose", "Discovery", "APIClient", "Store", "RouteLabels", "Model", "HTTP", "Platform",
+                "ManagerTestSupport",
             ]),
         tests(
             "BackupsTests",

@@ -126,12 +126,13 @@ final class TestMembers: MemberGroup, ClusterOperations {
 
 /// A state with what a founded cluster has, and a way to write to it.
 struct TestCluster: Sendable {
-    let store = Store()
+    let store: Store
     let proposer: LocalProposer
     let members = TestMembers()
     let time = HandClock(start)
 
-    init() async throws {
+    init(schema: Schema = .cluster) async throws {
+        store = Store(schema: schema)
         proposer = LocalProposer(store)
         try await write { tx in
             try tx.put(

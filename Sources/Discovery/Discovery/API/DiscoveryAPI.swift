@@ -288,7 +288,10 @@ public struct DiscoveryAPI: Sendable {
                 let (completed, session) = try await SessionRoutes.completed(request, node: cluster.nodeName)
                 let owner: SessionOwner? = rights.task.map(SessionOwner.init)
                 if owner == nil { try rights.check(.write, .session, nodeName(session.node)) }
-                return try await onLeader(completed) { try await routes.create(session, of: owner) }
+                return try await onLeader(completed) {
+                    try StackQuota(of: rights.task, in: cluster.store)?.checkNewSession()
+                    return try await routes.create(session, of: owner)
+                }
             }
             guard !name.isEmpty else { throw HTTPError(.badRequest, "Missing session") }
             try await checkChange(ofSession: name)

@@ -85,7 +85,9 @@ struct KeyValueRoutes {
             })
     }
 
-    nonisolated(nonsending) func put(_ key: String, _ request: HTTPRequest, of task: TaskCaller?) async throws -> DiscoveryAnswer {
+    nonisolated(nonsending) func put(_ key: String, _ request: HTTPRequest, of task: TaskCaller?) async throws
+        -> DiscoveryAnswer
+    {
         let put = try Put(key, request.query)
         let value: [UInt8]
         do {

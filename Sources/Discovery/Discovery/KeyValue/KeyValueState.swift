@@ -163,7 +163,9 @@ public struct KeyValueState: StatePart {
     private mutating func noteNewest(_ version: KeyVersion, insteadOf old: KeyVersion?) {
         if let old, old.isHeld { holds.remove(Hold(session: old.session, key: Array(old.key))) }
         if version.isHeld { holds.put(Hold(session: version.session, key: Array(version.key))) }
-        if let prefix = KeyUsage.ownerPrefix(of: version.key) { count(version.usedBytes, old?.usedBytes, below: prefix) }
+        if let prefix = KeyUsage.ownerPrefix(of: version.key) {
+            count(version.usedBytes, old?.usedBytes, below: prefix)
+        }
         versionsHash &+= Self.hash(version)
         guard version.modify > compacted else { return }
         history.append(version)

@@ -23,7 +23,9 @@ package struct KeyTransfer: Sendable {
     package var deleted: Int { changes.count { $0.verb == .delete } }
 
     /// - Parameter excluded: prefixes, relative to those of the owners. Keys below them are neither copied nor deleted.
-    package init(from source: KeyOwner, in saved: Snapshot, to target: KeyOwner, in current: Snapshot, excluded: [String]) {
+    package init(
+        from source: KeyOwner, in saved: Snapshot, to target: KeyOwner, in current: Snapshot, excluded: [String]
+    ) {
         let (from, to) = (Array(source.prefix.utf8), Array(target.prefix.utf8))
         let (old, new) = (saved.part(KeyValueState.self), current.part(KeyValueState.self))
         let sessions = saved.part(SessionState.self)
@@ -76,7 +78,9 @@ package struct KeyTransfer: Sendable {
     }
 
     /// Each change has the condition that its key is not locked, because the stack's tasks may be running.
-    private static func write(_ batch: ArraySlice<TransactionOperation>, to store: Store, through proposer: any Proposer)
+    private static func write(
+        _ batch: ArraySlice<TransactionOperation>, to store: Store, through proposer: any Proposer
+    )
         async throws
     {
         for _ in 0..<Limits.attempts {

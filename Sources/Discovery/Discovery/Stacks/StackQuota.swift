@@ -89,6 +89,7 @@ struct StackQuota {
         HTTPError(
             .contentTooLarge,
             "the \(task.owner) would exceed its limit of \(task.limits[kind]) \(unit) below "
-                + "'\(String(decoding: prefix.prefix(200), as: UTF8.self))'. Delete some keys. \(task.advice(toRaise: kind))")
+                + "'\(String(decoding: prefix.prefix(200), as: UTF8.self))'. Delete some keys. \(task.advice(toRaise: kind))"
+        )
     }
 }

@@ -87,38 +87,11 @@ struct DrillLoop: Sendable {
                 try DrillPlanner.noteState(failure, drillID: drillID, in: &$0)
             }
         case .removeVolume(let name, let nodeID): try await nodes.removeVolume(name, on: nodeID)
-        case .restoreKeys(let drillID): try await restoreKeys(drillID: drillID)
+        case .restoreKeys(let drillID):
+            try await DrillKeys(store: store, proposer: proposer, clock: clock, verifier: verifier).restore(
+                drillID: drillID)
         case .removeKeys(let stack):
             try await KeyTransfer.removeKeys(below: KeyOwner.stack(stack).prefix, through: proposer)
-        }
-    }
-
-    /// A backup that cannot be read fails the drill. A write that fails is repeated.
-    func restoreKeys(drillID: String) async throws {
-        guard let drill = store.snapshot.get(Drill.self, drillID), drill.awaitsKeys == true else { return }
-        var saved: Snapshot?
-        var failure: String?
-        do {
-            let backup = try store.snapshot.completeBackup(drill.backupID)
-            guard let verifier else { throw Refusal(.notFound, "the leader cannot open the backup \(backup.id)") }
-            let archive = BackupArchive(verifier: verifier, repository: try store.snapshot.backupRepository(.cluster))
-            let state = try await archive.state(of: backup)
-            // An earlier stack of this name may have belonged to another team.
-            let team = { (snapshot: Snapshot) in snapshot.get(StackSettings.self, drill.stack)?.owner?.team }
-            guard team(store.snapshot) == nil || team(store.snapshot) == team(state) else {
-                throw Refusal(.forbidden, "\(drill.stack) had another owner then. Use a newer backup")
-            }
-            saved = state
-        } catch {
-            try Task.checkCancellation()
-            failure = "\(error)"
-        }
-        if let saved {
-            try await StackKeys.transfer(from: drill.stack, in: saved, to: drill.copyName, in: store.snapshot)
-                .apply(to: store, through: proposer)
-        }
-        try await store.update(through: proposer, at: clock.wall) { [failure] in
-            try DrillPlanner.noteKeys(failure, drillID: drillID, in: &$0)
         }
     }
 }

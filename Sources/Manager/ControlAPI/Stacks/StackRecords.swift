@@ -11,7 +11,8 @@ extension Snapshot {
     func owner(of stack: String) -> StackSettings.Owner? {
         guard let record = get(StackSettings.self, stack), let owner = record.owner else { return nil }
         let exists =
-            record.preview != nil || !record.variables.isEmpty || record.keptForVolumes != nil || !releases(of: stack).isEmpty
+            record.preview != nil || !record.variables.isEmpty || record.keptForVolumes != nil
+            || !releases(of: stack).isEmpty
             || contains(Service.self) { $0.spec.stack == stack }
         return exists ? owner : nil
     }

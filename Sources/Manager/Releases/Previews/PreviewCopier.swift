@@ -65,7 +65,7 @@ struct PreviewCopier {
     }
 
     /// The preview gets the keys once, before it has services that could have changed them.
-    private func copyKeys(from parent: String) async throws {
+    func copyKeys(from parent: String) async throws {
         let snapshot = api.snapshot
         guard stack.services.contains(where: \.spec.usesDiscovery), snapshot.services(of: release.stack).isEmpty,
             snapshot.keyCount(of: .stack(parent)) > 0

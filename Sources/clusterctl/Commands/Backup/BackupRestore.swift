@@ -22,7 +22,9 @@ enum BackupRestore: Command {
             .value(
                 "as", "NAME", "Restore into a new volume, or with --stack as a second, isolated stack. No task stops"),
             .flag("empty", "On another node, start the tasks without those of their volumes that have no backup"),
-            .flag("keep-data", "For a removed stack: bring back only the stack, and leave its volumes and keys as they are"),
+            .flag(
+                "keep-data",
+                "For a removed stack: bring back only the stack, and leave its volumes and keys as they are"),
             .flag("plan", "Show what would be restored, without changing anything"),
             .flag("yes", short: "y", "Replace the volume without a question"),
             .flag("detach", short: "d", "Do not wait"),

@@ -44,7 +44,8 @@ struct RemovedStack {
         let scope = BackupScope(stack: name, service: nil)
         let keys = plan.hasKeys == true ? StackKeyRestore(stack: name, backupID: plan.backupID) : nil
         if !arguments.flag("keep-data"),
-            try await !session.volumeBackups(named: nil, in: arguments.value("backup"), of: scope).isEmpty || keys != nil
+            try await !session.volumeBackups(named: nil, in: arguments.value("backup"), of: scope).isEmpty
+                || keys != nil
         {
             try await BackupRestore.run(
                 OperationRequest(), at: ["restore"], scope: scope, keys: keys, arguments, in: session)

@@ -15,7 +15,8 @@ struct StackKeyRestore {
         }
         guard plan.written + plan.deleted > 0 else { return nil }
         session.console.line(
-            "restore the keys of \(stack) from the backup \(plan.backupID): \(plan.written) to write, \(plan.deleted) to delete")
+            "restore the keys of \(stack) from the backup \(plan.backupID): \(plan.written) to write, \(plan.deleted) to delete"
+        )
         session.console.warn(of: [
             "'backup undo' does not bring keys back. 'clusterctl kv export \(KeyOwner.stack(stack).prefix)' saves them"
         ])

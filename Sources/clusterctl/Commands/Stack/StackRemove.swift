@@ -85,7 +85,8 @@ enum StackRemove: Command {
     /// Removes the keys with `--volumes`, and says what became of them.
     private static func conclude(keysOf stack: String, _ arguments: Arguments, _ session: Session) async throws {
         guard arguments.flag("volumes") else {
-            return session.console.line("keys of \(stack) stay. 'clusterctl stack rm --volumes \(stack)' removes them with its volumes")
+            return session.console.line(
+                "keys of \(stack) stay. 'clusterctl stack rm --volumes \(stack)' removes them with its volumes")
         }
         try await session.engine.call(.delete, ["cluster", "stacks", stack, "keys"])
         session.console.line("keys of \(stack) removed")
@@ -150,7 +151,8 @@ enum StackRemove: Command {
     }
 
     /// Lists the volumes and keys of a stack, and asks whether to remove them.
-    private static func agreedVolumes(of stack: String, keys: Int, _ arguments: Arguments, _ session: Session) async throws
+    private static func agreedVolumes(of stack: String, keys: Int, _ arguments: Arguments, _ session: Session)
+        async throws
         -> [VolumeSummary]
     {
         func plan() async throws -> VolumeRemoval {

@@ -18,7 +18,13 @@ extension DiscoveryNode {
         if !hasStarted {
             _ = try? await loop.time.poll(every: Limits.startPoll, within: Limits.start) { [self] in hasStarted }
         }
-        return await audited(request, by: Caller(task)) { await respond(to: $0, of: task) }
+        do {
+            return try await requestLimit.respond(to: request, of: task) { request in
+                await audited(request, by: Caller(task)) { await respond(to: $0, of: task) }
+            }
+        } catch {
+            return failure(error)
+        }
     }
 
     /// Answers a task. Every request passes here on the task's node, and again on the leader if it is forwarded.
@@ -47,8 +53,10 @@ extension DiscoveryNode {
             return .declined
         }
         do {
-            return try DiscoveryAPI(cluster: member, within: try admit(request, of: task))
-                .respondDirectly(to: request, body: body, reply: reply)
+            let api = DiscoveryAPI(cluster: member, within: try admit(request, of: task))
+            return try requestLimit.respondDirectly(to: task, bytes: body.count) {
+                try api.respondDirectly(to: request, body: body, reply: reply)
+            }
         } catch {
             return .declined
         }

@@ -56,6 +56,7 @@ final class DiscoveryNode: Sendable {
 
     /// Open calls that depend on a token, on the API too.
     let calls: OpenCalls
+    let requestLimit: TaskRequestLimit
 
     /// - Parameters:
     ///   - loop: wakes who waits for a change of the catalog.
@@ -64,6 +65,7 @@ final class DiscoveryNode: Sendable {
         self.loop = loop
         self.name = name
         calls = OpenCalls(time: loop.time)
+        requestLimit = TaskRequestLimit(time: loop.time)
         catalog = CatalogKeeper(loop: loop)
         catalogAPI = CatalogAPI(keeper: catalog, writer: writer, node: name, datacenter: datacenter)
         writer.begin(for: self)

@@ -17,7 +17,8 @@ final class TaskRequestLimit: Sendable {
     ///
     /// - Throws: `HTTPError` 429, but never for the renewal of a session.
     nonisolated(nonsending) func respond(
-        to request: HTTPRequest, of task: TaskCaller, _ handler: nonisolated(nonsending) (HTTPRequest) async -> HTTPResponse
+        to request: HTTPRequest, of task: TaskCaller,
+        _ handler: nonisolated(nonsending) (HTTPRequest) async -> HTTPResponse
     ) async throws -> HTTPResponse {
         if RequestPacer.isKeepAlive(request) {
             let wait = pacer.withLock { $0.admitKeepAlive(of: task, now: time.monotonic) }
@@ -41,7 +42,8 @@ final class TaskRequestLimit: Sendable {
     }
 
     /// Calls the handler of a direct request, or declines the request if it would have to wait.
-    func respondDirectly(to task: TaskCaller, bytes: Int, _ handler: () throws -> DirectAnswer) rethrows -> DirectAnswer {
+    func respondDirectly(to task: TaskCaller, bytes: Int, _ handler: () throws -> DirectAnswer) rethrows -> DirectAnswer
+    {
         guard pacer.withLock({ $0.admit(of: task, bytes: bytes, mayWait: false, now: time.monotonic) }) != nil else {
             return .declined
         }

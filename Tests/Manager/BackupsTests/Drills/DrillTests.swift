@@ -46,6 +46,17 @@ import Testing
         #expect(cluster.snapshot.all(SlotHostname.self).map(\.id) == ["shop_db.1"])
     }
 
+    @Test func copyUsesTheStoreWithItsOwnPrefixAndWithoutGrants() throws {
+        let (limit, grant) = (DiscoveryLimits.Kind.keys.rawValue, DiscoveryLabel.enable + ".keys.write")
+        var cluster = try shop(labels: [DiscoveryLabel.enable: "true", limit: "5", grant: "martlet/stacks/shop/"])
+        let id = try cluster.drill(until: .restoring).id
+        #expect(cluster.snapshot.get(Drill.self, id)?.awaitsKeys == true)
+        let copy = try #require(cluster.copy(of: "shop_db")).spec
+        #expect(copy.usesDiscovery && copy.keyOwner == .stack(DrillName.prefix + id))
+        #expect(copy.labels?[limit] == "5" && copy.labels?[grant] == nil)
+        #expect(try cluster.run(id).result == .ok)
+    }
+
     @Test func drainDuringDrillMovesOnlyTheVolumesOfUsers() throws {
         var cluster = try shop()
         try cluster.drill(until: .checking)

@@ -1,4 +1,5 @@
 import Compose
+import Discovery
 import HTTP
 import Model
 import Planning
@@ -55,7 +56,7 @@ struct StackUsers {
     let site: ReleaseCluster
     /// Nil if no tasks run.
     let node: StandInNode?
-    private let backups: MemoryStorage
+    let backups: MemoryStorage
 
     var snapshot: Snapshot { site.cluster.snapshot }
 
@@ -77,7 +78,8 @@ struct StackUsers {
         }
         let client = HTTPClient(try server.listen(on: .unix(folder.file("s"))), loop: loop)
         defer { client.close() }
-        let cluster = try await TestCluster()
+        let cluster = try await TestCluster(
+            schema: Schema(tables: Schema.clusterTables, kinds: DiscoverySchema.kinds, parts: DiscoverySchema.parts))
         let node = runsTasks ? StandInNode(in: cluster) : nil
         let site = ReleaseCluster(cluster, clock: node) { _, _ in client }
         var manager = TestCluster.node("m1")
@@ -221,16 +223,21 @@ struct StackUsers {
         }
     }
 
-    /// Brings a removed stack back from the newest backup, as `backup restore` does after it has restored the data.
-    func restore(_ stack: String, as person: String? = nil) async throws -> Plan {
-        let (cluster, path) = (site.cluster, ["cluster", "stacks", stack, "restore"])
+    /// A client of a leader that can read the backups.
+    func engineWithBackups(as person: String? = nil) -> EngineClient {
+        let cluster = site.cluster
         let dispatcher = Dispatcher(
             store: cluster.store, proposer: cluster.proposer, clock: cluster.time, members: cluster.members,
             logs: LogBroker())
-        let engine = site.engine(as: person) { api in
+        return site.engine(as: person) { api in
             let term = LeaderTerm(api: api, dispatcher: dispatcher, members: cluster.members)
             api.use(BackupFeature(term, storage: backups, drillNodes: nil, registries: nil))
         }
+    }
+
+    /// Brings a removed stack back from the newest backup, as `backup restore` does after it has restored the data.
+    func restore(_ stack: String, as person: String? = nil) async throws -> Plan {
+        let (engine, path) = (engineWithBackups(as: person), ["cluster", "stacks", stack, "restore"])
         let restore = try await engine.fetch(StackRestore.self, path + ["plan"], method: .post)
         let plan = Plan(
             changes: Dictionary(uniqueKeysWithValues: restore.services.map { ($0, []) }),

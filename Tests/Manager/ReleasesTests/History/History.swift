@@ -14,6 +14,7 @@ struct History {
     ]
 
     private(set) var mix = HistoryMix()
+    private(set) var keys: KeyJudge
     private let users: StackUsers
     private let node: StandInNode
     private let seed: UInt64
@@ -31,6 +32,7 @@ struct History {
         self.seed = seed
         node = try #require(users.node)
         chooser = StepChooser(seed: seed)
+        keys = KeyJudge(try TaskRequests(in: users.site.cluster), seed: seed)
         try await users.add("anna", Role(.deployer, stacks: ["shop"], domains: ["shop.test"]))
         try await users.add("ben", Role(.deployer, stacks: ["blog"], domains: ["blog.test"]))
         try await users.add("carl", Role(.deployer))
@@ -75,6 +77,8 @@ struct History {
             migrations: runs.filter { $0.stack == stack.name }.map(\.program))
         try report(try judge.findings() + checkOthers(before, after, migrated: runs.map(\.stack)))
         if ending == .done { try report(try await checkRepetition(of: step, as: person)) }
+        let keyFindings = try await keys.findings(for: stack.name)
+        try report(keyFindings)
         mix.note(judge)
         stacks[current].note(step, ending, after[current])
     }

@@ -71,7 +71,10 @@ struct HistorySource: Equatable, CustomStringConvertible {
     func compose(of stack: String, by way: StackUsers.Way) -> String {
         func deploy(_ service: String) -> String {
             let protection = audience.map { ", \(Audience.label): '\($0.labelValue)'" } ?? ""
-            let labels = service == routed ? "martlet.route: '\(stack).test:80'\(protection)" : ""
+            let labels = [
+                service == routed ? "martlet.route: '\(stack).test:80'\(protection)" : nil,
+                service == "web" ? "martlet.discovery: 'true'" : nil,
+            ].compactMap(\.self).joined(separator: ", ")
             return "{update_config: {monitor: 1s}, labels: {\(labels)}}"
         }
         return """
