@@ -1,6 +1,6 @@
 import ControlAPI
 package import Discovery
-package import Model
+import Model
 package import Store
 
 /// The keys of stacks in restores and copies. A backup has them in the managers' state.
