@@ -53,14 +53,15 @@ let sources: [[Target]] = [
         module(
             "Releases",
             on: [
-                "Backups", "ControlAPI", "Dispatcher", "Planning", "Stacks", "Compose", "Scheduler", "APIClient",
-                "Access", "Store", "RouteLabels", "NetworkPolicy", "Model", "DockerAPI", "HTTP", "Channels", "Platform",
+                "Backups", "ControlAPI", "Dispatcher", "Planning", "Stacks", "Compose", "Scheduler", "Discovery",
+                "APIClient", "Access", "Store", "RouteLabels", "NetworkPolicy", "Model", "DockerAPI", "HTTP",
+                "Channels", "Platform",
             ]),
         module(
             "Backups",
             on: [
-                "ControlAPI", "Dispatcher", "Planning", "Stacks", "Compose", "Scheduler", "APIClient", "Access",
-                "Store", "NetworkPolicy", "Model", "DockerAPI", "HTTP", "Platform",
+                "ControlAPI", "Dispatcher", "Planning", "Stacks", "Compose", "Scheduler", "Discovery", "APIClient",
+                "Access", "Store", "NetworkPolicy", "Model", "DockerAPI", "HTTP", "Platform",
             ]),
         module(
             "Users",
@@ -234,8 +235,9 @@ let testTargets: [[Target]] = [
         tests(
             "ReleasesTests",
             of: [
-                "Monitoring", "Releases", "Backups", "ControlAPI", "Dispatcher", "Planning", "Stacks", "Compose",
-                "APIClient", "Store", "RouteLabels", "Model", "HTTP", "Platform", "ManagerTestSupport",
+                "Daemon", "Monitoring", "Releases", "Backups", "ControlAPI", "Dispatcher", "Planning", "Stacks",
+                "Compose", "Discovery", "APIClient", "Store", "RouteLabels", "Model", "HTTP", "Platform",
+                "ManagerTestSupport",
             ]),
         tests(
             "BackupsTests",

@@ -28,7 +28,8 @@ extension DiscoveryAPI {
         guard cluster.isLeading, body.count <= KeyValueRoutes.Limits.valueBytes else { return .declined }
         let put = try KeyValueRoutes.Put(key, request.query)
         try checkUse(ofSession: put.session)
-        let isProposed = cluster.proposer.tryPropose(put.command(body).encoded) {
+        let command = try put.command(body, within: StackQuota(of: rights.task, in: cluster.store))
+        let isProposed = cluster.proposer.tryPropose(command.encoded) {
             [cluster, session = put.session] result in
             reply {
                 do {

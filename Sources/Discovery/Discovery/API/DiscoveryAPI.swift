@@ -176,7 +176,7 @@ public struct DiscoveryAPI: Sendable {
         case .get, .head: return try await read(try KeyValueRoutes.read(key, request.query, for: rights), request)
         case .put:
             try checkUse(ofSession: request.query["acquire"] ?? request.query["release"] ?? "")
-            return try await onLeader(request) { try await routes.put(key, request) }
+            return try await onLeader(request) { try await routes.put(key, request, of: rights.task) }
         case .delete: return try await onLeader(request) { try await routes.delete(key, request) }
         default: throw HTTPError.methodNotAllowed(request)
         }
@@ -246,7 +246,10 @@ public struct DiscoveryAPI: Sendable {
         var onward = request
         onward.body = HTTPBody(body)
         guard transaction.isReadOnly, transaction.catalog.isEmpty else {
-            return try await onLeader(onward) { try await TransactionRoutes(cluster: cluster).run(transaction) }
+            return try await onLeader(onward) {
+                try StackQuota(of: rights.task, in: cluster.store)?.check(transaction.operations)
+                return try await TransactionRoutes(cluster: cluster).run(transaction)
+            }
         }
         return try await readNow(
             options, isLarge: { _ in transaction.readsTrees },
@@ -285,7 +288,10 @@ public struct DiscoveryAPI: Sendable {
                 let (completed, session) = try await SessionRoutes.completed(request, node: cluster.nodeName)
                 let owner: SessionOwner? = rights.task.map(SessionOwner.init)
                 if owner == nil { try rights.check(.write, .session, nodeName(session.node)) }
-                return try await onLeader(completed) { try await routes.create(session, of: owner) }
+                return try await onLeader(completed) {
+                    try StackQuota(of: rights.task, in: cluster.store)?.checkNewSession()
+                    return try await routes.create(session, of: owner)
+                }
             }
             guard !name.isEmpty else { throw HTTPError(.badRequest, "Missing session") }
             try await checkChange(ofSession: name)

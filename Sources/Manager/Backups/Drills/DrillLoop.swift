@@ -1,4 +1,5 @@
 import ControlAPI
+import Discovery
 import Model
 import Planning
 import Platform
@@ -86,6 +87,11 @@ struct DrillLoop: Sendable {
                 try DrillPlanner.noteState(failure, drillID: drillID, in: &$0)
             }
         case .removeVolume(let name, let nodeID): try await nodes.removeVolume(name, on: nodeID)
+        case .restoreKeys(let drillID):
+            try await DrillKeys(store: store, proposer: proposer, clock: clock, verifier: verifier).restore(
+                drillID: drillID)
+        case .removeKeys(let stack):
+            try await KeyTransfer.removeKeys(below: KeyOwner.stack(stack).prefix, through: proposer)
         }
     }
 }
