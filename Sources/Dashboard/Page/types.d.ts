@@ -112,6 +112,7 @@ declare namespace Api {
   interface Task {
     ID: string; ServiceID: string; NodeID?: string; Slot?: number; State: string; DesiredState: string;
     Since: string; CreatedAt: string; Err?: string; ExitCode?: number; Unhealthy?: boolean;
+    FailedReadiness?: string; LeaderTerm?: number;
   }
 
   interface TaskDetail extends Stored {

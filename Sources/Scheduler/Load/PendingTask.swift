@@ -65,6 +65,7 @@ public struct PendingTask: Sendable, Equatable {
         if task.spec.hasNoNetwork { features.insert(.noNetwork) }
         if task.spec.hasSecretVariables { dispatchLevel = max(dispatchLevel, DispatchLevel.secretVariables) }
         if task.spec.requestsDevices { features.insert(.devices) }
+        if task.spec.checks != nil { dispatchLevel = max(dispatchLevel, DispatchLevel.taskChecks) }
         if let limit = task.volumeLimit { features.formUnion(limit.features(for: task.spec)) }
     }
 

@@ -11,6 +11,7 @@ public enum ServiceTrait: String, CaseIterable, Sendable {
     case networkPolicy
     /// Some of its tasks are on standby.
     case standby
+    case leaderCheck
     /// It has mounts, and no records of its volumes yet.
     case unrecordedMounts
     /// It has the label for sleep, or a state of sleep.
@@ -47,6 +48,7 @@ public enum ServiceTrait: String, CaseIterable, Sendable {
         case .networkPolicy: service.spec.hasPolicyLabels
         case .sleep: service.sleep != nil || service.spec.labels?[ServiceSleep.label] != nil
         case .standby: service.serving != nil
+        case .leaderCheck: service.spec.hasLeaderCheck
         case .unrecordedMounts:
             service.hasVolumeRecords != true && service.spec.taskTemplate.containerSpec?.mounts?.isEmpty == false
         }

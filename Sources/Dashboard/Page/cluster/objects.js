@@ -73,6 +73,11 @@ export const rank = (tone) => WORST_FIRST.indexOf(tone);
 export const isAsleep = (service) =>
   service?.Sleep?.Phase === 'asleep' && service.Spec.Labels?.['martlet.stopped'] !== 'true';
 
+/** Whether the task has the newest claim to lead its service. @param {Api.Task} task */
+const leads = (task) => task.LeaderTerm !== undefined && ![...cluster.task.values()].some((other) =>
+  other.ServiceID === task.ServiceID && (other.LeaderTerm ?? 0) > (task.LeaderTerm ?? 0)
+  && cluster.node.get(other.NodeID)?.Status.State !== 'down');
+
 /** @param {Api.Task} task */
 export function taskState(task) {
   if (hasFailed(task)) return state('bad', task.State);
@@ -80,7 +85,8 @@ export function taskState(task) {
   if (cluster.node.get(task.NodeID)?.Status.State === 'down') return state('bad', 'node down');
   if (!isWanted(task)) return state('busy', 'stopping');
   if (task.Unhealthy) return state('warning', 'unhealthy');
-  if (task.State === 'running') return state('good', 'running');
+  if (task.State === 'running' && task.FailedReadiness) return state('warning', 'not ready');
+  if (task.State === 'running') return state('good', leads(task) ? 'leader' : 'running');
   if (task.State === 'ready' && isAsleep(cluster.service.get(task.ServiceID))) return state('idle', 'asleep');
   return task.Err ? state('warning', 'waiting') : state('busy', task.State);
 }

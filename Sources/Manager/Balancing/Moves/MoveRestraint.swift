@@ -42,7 +42,8 @@ struct MoveRestraint {
             let hasMoved = history[service.id]?.contains {
                 $0.taskName == name && now - ($0.startedAt ?? now) < Limits.rest
             }
-            guard hasMoved != true, now - task.createdAt >= Limits.settling else { return false }
+            // Moving a leader would reset all connections to its service.
+            guard hasMoved != true, now - task.createdAt >= Limits.settling, !task.claimsLeadership else { return false }
         }
         // Clients reach a port of the host by the node's address.
         guard !service.spec.isOneTimeCommand, task.hostPorts.isEmpty, !groups.keepsData(task, snapshot) else {

@@ -15,6 +15,9 @@ struct TaskSummary: Encodable, Equatable, Sendable {
     let error: String?
     let exitCode: Int?
     let isUnhealthy: Bool?
+    let failedReadiness: String?
+    /// The `TaskLeadership.term` of its claim, while that is valid.
+    let leaderTerm: Int?
 
     init(_ task: ClusterTask) {
         (id, serviceID, nodeID, slot) = (task.id, task.serviceID, task.nodeID, task.slot)
@@ -22,6 +25,8 @@ struct TaskSummary: Encodable, Equatable, Sendable {
         (state, since, error) = (task.status.state, task.status.timestamp, task.status.error)
         exitCode = state.isTerminal ? task.status.containerStatus?.exitCode : nil
         isUnhealthy = task.status.isUnhealthy
+        failedReadiness = task.status.failedReadiness
+        leaderTerm = task.hasValidClaim ? task.leadership?.term : nil
     }
 
     enum CodingKeys: String, CodingKey {
@@ -37,5 +42,7 @@ struct TaskSummary: Encodable, Equatable, Sendable {
         case error = "Err"
         case exitCode = "ExitCode"
         case isUnhealthy = "Unhealthy"
+        case failedReadiness = "FailedReadiness"
+        case leaderTerm = "LeaderTerm"
     }
 }

@@ -55,6 +55,7 @@ package struct ServiceValidation: Sendable {
         try Self.checkIsolation(spec)
         try FileReferenceValidation(snapshot).check(container)
         try Self.checkTask(spec.taskTemplate)
+        try Self.checkTaskChecks(spec)
         try Self.checkUpdate(spec.updateConfig, "UpdateConfig")
         try Self.checkUpdate(spec.rollbackConfig, "RollbackConfig")
         if spec.taskTemplate.networks != nil { spec.networks = nil }
@@ -145,6 +146,7 @@ package struct ServiceValidation: Sendable {
         }
         try Refusal.naming(.logDriver) { try checkLogs(task.logDriver) }
         if task.attachment != nil { throw unsupported("TaskTemplate.NetworkAttachmentSpec") }
+        if task.checks != nil { throw invalid("TaskTemplate.Checks cannot be set. Use the label \(TaskChecks.readinessLabel)") }
         if let runtime = task.runtime, !runtime.isEmpty, runtime != "container" {
             throw unsupported("the task runtime '\(runtime)'")
         }

@@ -113,7 +113,7 @@ package final class RoutedService: Sendable {
             ? [] : Set(ready.filter { TaskFactory.isDirty($0.task, in: service, snapshot) }.map(\.task.id))
         // A version that is being taken back gets no requests once the other tasks are enough to serve them.
         if isRollback, 2 * old.count <= ready.count { ready.removeAll { old.contains($0.task.id) } }
-        let isOnItsWay = wanted.contains(where: \.isOnItsWay)
+        let isOnItsWay = wanted.contains { service.spec.hasLeaderCheck ? $0.mayBecomeLeader : $0.isOnItsWay }
         let labels = LogOwner.labels(of: service.spec.labels)
         routes = claims.routes.map { route in
             var entry = ProxyRoute(route, serviceID: service.id, serviceName: service.name ?? service.id)

@@ -184,7 +184,10 @@ final class AssignmentPlan: Sendable {
         // The task that it replaces may still have the same ports. If that was the only one, connections wait at the successor.
         if task.replaces != nil, task.desiredState == .ready, !replaced.ids.contains(task.serviceID) { return [] }
         let addresses = snapshot.get(Service.self, task.serviceID).map { PortAddresses(of: $0.spec) }
-        return ports.compactMap { Self.port($0, of: task.serviceID, host: task.id, addresses, replaced) }
+        let isUnready =
+            task.spec.checks?.readiness != nil && (task.status.state < .running || task.status.failedReadiness != nil)
+        let backend = isUnready ? PublishedPort.noTask : task.id
+        return ports.compactMap { Self.port($0, of: task.serviceID, host: backend, addresses, replaced) }
     }
 
     private static func sorted(_ ports: [PublishedPort]) -> [PublishedPort] {

@@ -221,7 +221,7 @@ struct Liveness {
         let silent = suspects.filter { !$0.look.hasLeft && !$0.look.isJoining && !$0.look.isShuttingDown }
         let down = silent.filter { id, look in
             look.state == .down
-                && snapshot.taskSet(onNode: id).contains { $0.isServing || look.isDaemonSilent && $0.awaitsStop }
+                && snapshot.taskSet(onNode: id).contains { $0.runsAsDesired || look.isDaemonSilent && $0.awaitsStop }
         }
         let ids = (silent.filter { $0.look.state != .down } + down).map(\.id)
         probed = Set(ids)

@@ -42,6 +42,8 @@ struct NetworkEndpoints: Sendable {
         /// Services with tasks on standby. There are few.
         let split: [String: Service]
         let groups: ServiceGroups
+        /// The ID of the leader of each service with a leader check; nil for one that has no leader.
+        private var leaders: [String: String?] = [:]
         /// The services with tasks that get requests only as a last resort, and whether each has a ready task on a node that is up.
         private var isServedElsewhere: [String: Bool] = [:]
 
@@ -49,6 +51,9 @@ struct NetworkEndpoints: Sendable {
         init(_ snapshot: Snapshot, liveHosts: [String]) {
             split = Dictionary(snapshot.services(with: .standby).map { ($0.id, $0) }) { first, _ in first }
             groups = ServiceGroups(snapshot)
+            for service in snapshot.services(with: .leaderCheck) {
+                leaders.updateValue(snapshot.leader(ofService: service.id)?.id, forKey: service.id)
+            }
             let tasks = liveHosts.flatMap { id in
                 let isDown = !snapshot.isUp(id)
                 return snapshot.taskSet(onNode: id).filter { isDown && $0.isServing || $0.awaitsStop }
@@ -62,7 +67,9 @@ struct NetworkEndpoints: Sendable {
         }
 
         /// The services that it may say no of.
-        var serviceIDs: Set<String> { Set(split.keys).union(groups.accompanied).union(isServedElsewhere.keys) }
+        var serviceIDs: Set<String> {
+ Set(split.keys).union(groups.accompanied).union(isServedElsewhere.keys).union(leaders.keys)
+ }
 
         /// A task on a node that is down gets requests only if its host answers and no other task can take them. So does one that is
         /// to stop while its daemon is away, unless it has data that its successor may have taken from a copy.
@@ -72,6 +79,20 @@ struct NetworkEndpoints: Sendable {
             }
             guard task.isServing, serves(task, snapshot) else { return false }
             return !host.isDown || host.isDownWithLiveHost && isServedElsewhere[task.serviceID] != true
+        }
+
+        func role(of task: ClusterTask, on host: Host, isReady: Bool, _ snapshot: Snapshot) -> Endpoint.Role? {
+            guard task.status.state >= .starting else { return nil }
+            if let leader = leaders[task.serviceID] {
+                if task.id == leader { return .leader }
+                // The node of a previous leader with a challenged claim may be silent.
+                let follows =
+                    !isReady && task.isServing && !host.isDown && task.claimsLeadership == task.hasValidClaim
+                    && !groups.isMissing(beside: task, in: snapshot)
+                if follows { return .follower }
+                if task.spec.checks?.leader != nil { return .candidate }
+            }
+            return !isReady && task.spec.checks != nil ? .unready : nil
         }
 
         /// A share or a socket of the host does not count.
@@ -84,7 +105,11 @@ struct NetworkEndpoints: Sendable {
         }
 
         private func serves(_ task: ClusterTask, _ snapshot: Snapshot) -> Bool {
-            split[task.serviceID]?.serves(task) != false && !groups.isMissing(beside: task, in: snapshot)
+            // Tasks from before the service got its leader check serve until there is a leader.
+            if let leader = leaders[task.serviceID], leader.map({ $0 != task.id }) ?? (task.spec.checks?.leader != nil) {
+                return false
+            }
+            return split[task.serviceID]?.serves(task) != false && !groups.isMissing(beside: task, in: snapshot)
         }
     }
 
@@ -191,9 +216,7 @@ struct NetworkEndpoints: Sendable {
             let endpoint =
                 isKnown
                 ? endpoints[next]
-                : host().flatMap {
-                    Self.endpoint(task, on: networkID, $0, isReady: serving.isReady(task, on: $0, snapshot))
-                }
+                : host().flatMap { Self.endpoint(task, on: networkID, $0, serving, snapshot) }
             guard let endpoint else { return }
             members.endpoints.append(endpoint)
             members.versions.append(task.version)
@@ -209,14 +232,16 @@ struct NetworkEndpoints: Sendable {
         return members
     }
 
-    private static func endpoint(_ task: ClusterTask, on networkID: String, _ host: Host, isReady: Bool) -> Endpoint? {
+    private static func endpoint(_ task: ClusterTask, on networkID: String, _ host: Host, _ serving: Serving, _ snapshot: Snapshot) -> Endpoint? {
         guard let attachment = task.networksAttachments?.first(where: { $0.network.id == networkID }),
             let address = attachment.prefixes.first?.address, let nodeID = task.nodeID, let tunnel = host.tunnel
         else { return nil }
-        return Endpoint(
+        var endpoint = Endpoint(
             taskID: task.id, taskName: task.containerName, serviceID: task.serviceID, serviceName: task.serviceName,
             nodeID: nodeID, tunnelAddress: tunnel, address: address, aliases: names(of: task, attachment),
-            isReady: isReady)
+            isReady: serving.isReady(task, on: host, snapshot))
+        endpoint.role = serving.role(of: task, on: host, isReady: endpoint.isReady, snapshot)
+        return endpoint
     }
 
     /// A service's own aliases stand for all of its tasks.
@@ -232,6 +257,6 @@ struct NetworkEndpoints: Sendable {
 extension ClusterTask {
     /// Whether it is healthy and has been told to make way for a successor. The tasks of a stopped service are to be removed instead.
     var awaitsStop: Bool {
-        status.state == .running && desiredState == .shutdown && status.isUnhealthy != true
+        status.state == .running && desiredState == .shutdown && status.isUnhealthy != true && status.failedReadiness == nil
     }
 }

@@ -44,7 +44,7 @@ enum ProbePlan {
     }
 
     private static func networkIDs(of nodeID: String, in snapshot: Snapshot) -> [String] {
-        let tasks = snapshot.taskSet(onNode: nodeID).filter { $0.isServing || $0.awaitsStop }
+        let tasks = snapshot.taskSet(onNode: nodeID).filter { $0.runsAsDesired || $0.awaitsStop }
         return Set(tasks.flatMap { $0.networksAttachments ?? [] }.map(\.network.id)).sorted()
     }
 

@@ -2,7 +2,8 @@ import Model
 import Planning
 import Store
 
-/// The services whose only task is being replaced, in one snapshot: none is ready, and a successor is on its way. Pure.
+/// The services whose only task is being replaced, in one snapshot: none is ready, and a successor is on its way.
+/// Services that wait for a leader count too. Pure.
 struct ReplacedServices: Sendable {
     private(set) var ids: Set<String> = []
     /// The services with an endpoint that is not ready, by network ID.
@@ -27,21 +28,26 @@ struct ReplacedServices: Sendable {
     }
 
     private static func isReplaced(_ serviceID: String, _ snapshot: Snapshot, _ endpoints: NetworkEndpoints) -> Bool {
-        let isSingle = snapshot.read(Service.self, serviceID) {
-            $0.spec.replicas ?? 1 == 1 && !$0.spec.isJob && !$0.isHeldBySleep
+        let hasLeaderCheck = snapshot.read(Service.self, serviceID, \.spec.hasLeaderCheck) == true
+        let hasOneBackend = snapshot.read(Service.self, serviceID) {
+            (hasLeaderCheck || $0.spec.replicas ?? 1 == 1) && !$0.spec.isJob && !$0.isHeldBySleep
         }
-        guard isSingle == true else { return false }
+        guard hasOneBackend == true else { return false }
         let tasks = snapshot.taskSet(ofService: serviceID)
         let isServed = tasks.contains { task in
             guard let networkID = task.networksAttachments?.first?.network.id else { return task.isServing }
             return endpoints.endpoint(of: task.id, on: networkID)?.isReady == true
         }
+        if hasLeaderCheck { return !isServed && tasks.contains(where: \.mayBecomeLeader) }
         return !isServed && tasks.contains(where: \.isOnItsWay)
             && tasks.contains { $0.replaces != nil || $0.movesFrom != nil || $0.desiredState > .running }
     }
 }
 
 extension ClusterTask {
+    /// Whether requests and connections to a service without a leader may wait for it.
+    var mayBecomeLeader: Bool { runsAsDesired || isOnItsWay }
+
     /// Whether requests and connections may wait for it. They do while its volume is moved or restored, and if it has left its data
     /// behind, but not if it follows a crash or finds no node.
     var isOnItsWay: Bool {

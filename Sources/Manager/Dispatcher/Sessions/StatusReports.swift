@@ -71,12 +71,20 @@ actor StatusReports {
 
     private static func write(_ report: Report, of id: String, to transaction: inout Transaction) {
         guard var task = transaction.get(ClusterTask.self, id), task.nodeID == report.nodeID,
-            !task.status.state.isTerminal, report.status.state >= task.status.state
+            !task.status.state.isTerminal
         else { return }
-        let previous = task.status
+        guard report.status.state >= task.status.state else {
+            // Its node has restarted it without a manager, and its checks have to pass again.
+            guard task.spec.checks != nil, task.status.state == .running, report.status.awaitsHealth else { return }
+            task.status.failedReadiness = report.status.failedReadiness
+            task.status.leaderClaim = nil
+            return transaction.putLast(task)
+        }
+        let (previous, hadClaim) = (task.status, task.claimsLeadership)
         task.status = TaskNote.kept(from: previous, in: report.status)
         let hasNewKills = task.status.memoryKills != nil && task.status.memoryKills != previous.memoryKills
         task.status.memoryKillsReportedAt = hasNewKills ? transaction.now : previous.memoryKillsReportedAt
+        if task.claimsLeadership, !hadClaim { transaction.recordClaim(of: &task) }
         transaction.putLast(task)
     }
 }

@@ -107,6 +107,7 @@ package struct Reconciler {
         if let service = draft.snapshot.get(Service.self, id) {
             RestartSupervisor.plan(service, &draft)
             MovePlanner.plan(service, &draft)
+            LeaderYield.plan(service, &draft)
             GroupOrchestrator.unmarkIfLeft(service, &draft)
             if service.spec.isStopped {
                 ServiceLifetime.stop(service, &draft)

@@ -35,6 +35,7 @@ extension ServiceSpec {
     /// The task template with the networks that it means.
     package var effectiveTaskSpec: TaskSpec {
         var spec = taskTemplate
+        spec.checks = try? TaskChecks(labels: labels)
         spec.networks = attachedNetworks.isEmpty ? nil : attachedNetworks
         if !Isolation(labels: labels).isEmpty {
             var options = spec.containerSpec?.hostOptions ?? HostOptions()

@@ -79,6 +79,7 @@ package struct ServiceGroups: Sendable {
             task.features.formUnion(member.volumeLimit?.features(for: member.spec.taskTemplate) ?? [])
             task.dispatchLevel = max(task.dispatchLevel, member.spec.taskTemplate.dispatchLevel)
             task.require(member.platforms(for: member.spec.taskTemplate))
+            if member.spec.hasCheckLabels { task.dispatchLevel = max(task.dispatchLevel, DispatchLevel.taskChecks) }
             let demand = member.spec.effectiveTaskSpec.isolationDemand
             if !demand.isEmpty { task.isolations.append(demand) }
         }

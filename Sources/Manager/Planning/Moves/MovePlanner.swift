@@ -81,7 +81,7 @@ struct MovePlanner {
     /// Whether the task has requests to lose, and a successor can be made ready while it runs.
     private func canMove(_ task: ClusterTask, for departure: Departure, _ draft: Draft) -> Bool {
         guard service.spec.replicas != nil, !service.spec.isOneTimeCommand, !service.spec.isStopped,
-            !service.isHeldBySleep, task.isServing, service.serves(task)
+            !service.isHeldBySleep, task.runsAsDesired, service.serves(task)
         else { return false }
         let snapshot = draft.snapshot
         if task.nodeID.map(snapshot.isUp) == true {

@@ -18,7 +18,7 @@ enum StopOrder {
     }
 
     private static func mayStop(_ task: ClusterTask, _ draft: Draft) -> Bool {
-        guard task.isServing, task.slot == nil || task.labels?[StackLabel.name] != nil, let nodeID = task.nodeID,
+        guard task.runsAsDesired, task.slot == nil || task.labels?[StackLabel.name] != nil, let nodeID = task.nodeID,
             draft.snapshot.read(Node.self, nodeID, { $0.isDrained && $0.status.state != .down }) == true
         else { return true }
         let others = draft.snapshot.taskSet(onNode: nodeID).filter { $0.status.state.isOnNode && $0.id != task.id }

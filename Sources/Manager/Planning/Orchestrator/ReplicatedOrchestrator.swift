@@ -74,12 +74,13 @@ enum ReplicatedOrchestrator {
         }.dropFirst(limit)
     }
 
-    /// Sorts the slots to keep to the front: those that run, then those that start, then those whose task has ended for good. Among
+    /// Sorts the slots to keep to the front: the leader, those that are ready, those that are not, then those whose task has ended for good. Among
     /// equals, those that spread the service over most nodes come first, and then the lowest numbers.
     private static func rank(_ slots: [Slot], _ snapshot: Snapshot) -> [Slot] {
         let grade = { (slot: Slot) -> Int in
-            let runs = slot.active.contains { $0.status.state == .running && $0.nodeID.map(snapshot.isUp) == true }
-            return runs ? 0 : slot.hasActive ? 1 : 2
+            let runs = slot.active.filter { $0.status.state == .running && $0.nodeID.map(snapshot.isUp) == true }
+            if runs.contains(where: \.hasValidClaim) { return -1 }
+            return runs.contains { $0.status.failedReadiness == nil } ? 0 : slot.hasActive ? 1 : 2
         }
         let runsFirst = slots.sorted { (grade($0), $0.key) < (grade($1), $1.key) }
         var placed: [String: Int] = [:]

@@ -149,7 +149,7 @@ enum StartGate {
     }
 
     private static func stopLimit(of task: ClusterTask) -> Duration {
-        task.spec.containerSpec?.stopLimit ?? Defaults.stopGrace
+        task.spec.stopLimit ?? Defaults.stopGrace
     }
 
     /// Tasks that use its network stop before it does.

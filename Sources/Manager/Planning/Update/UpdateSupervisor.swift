@@ -20,6 +20,8 @@ struct UpdateSupervisor {
 
     let service: Service
     let plan: UpdatePlan
+    /// The ID of the task that leads the service, if it has a leader check.
+    var leaderID: String?
 
     static func plan(_ serviceID: String, _ draft: inout Draft) {
         guard let service = draft.snapshot.get(Service.self, serviceID) else { return }
@@ -35,7 +37,8 @@ struct UpdateSupervisor {
                 && !TaskFactory.isDirty(task, in: service, draft.snapshot)
         }
         let mayOverlap = !sharesFiles && draft.groups.mayOverlap(service, draft.snapshot)
-        let supervisor = UpdateSupervisor(service: service, plan: UpdatePlan(service, mayOverlap: mayOverlap))
+        var supervisor = UpdateSupervisor(service: service, plan: UpdatePlan(service, mayOverlap: mayOverlap))
+        if service.spec.hasLeaderCheck { supervisor.leaderID = draft.snapshot.leader(ofService: serviceID)?.id }
         if sharesFiles, service.serving?.until != nil {
             // The blue-green update goes on as a rolling one.
             supervisor.write(&draft) { $0.serving = nil }
@@ -85,7 +88,9 @@ struct UpdateSupervisor {
         let room = plan.parallelism.map { max(0, $0 - underWay - delayed - interrupted.count) } ?? slots.count
         // An interrupted slot has no requests to lose, and may be waiting for this very update.
         let isInterrupted = { (slot: Slot) in interrupted.contains(slot.key) }
-        replace(untried.filter(isInterrupted) + untried.filter { !isInterrupted($0) }.prefix(room), &draft)
+        // The leader waits for all other slots, so that its role moves only once.
+        let due = untried.filter { !leads($0) || underWay == 0 && untried.count == 1 }
+        replace(due.filter(isInterrupted) + due.filter { !isInterrupted($0) }.prefix(room), &draft)
         for setback in setbacks.filter(\.needsRetry).prefix(max(0, room - untried.count)) { retry(setback, &draft) }
         // What holds up the new tasks may change without a word of this service.
         if !waiting.isEmpty { draft.wake(service.id, at: draft.now + Allocator.retryDelay) }
@@ -182,7 +187,7 @@ struct UpdateSupervisor {
         }
         guard service.updateStatus != nil else { return .done }
         guard slot.hasActive else { return .done }
-        guard last.status.state == .running, last.desiredState == .running,
+        guard last.status.state == .running, last.desiredState == .running, last.status.failedReadiness == nil,
             !draft.groups.isMissing(beside: last, in: draft.snapshot)
         else { return .underWay }
         guard plan.delay > .zero, let startedAt = service.updateStatus?.startedAt, last.createdAt >= startedAt else {
@@ -216,15 +221,20 @@ struct UpdateSupervisor {
         draft.put(task)
     }
 
-    /// The order of replacement: broken tasks first. Canaries of an abandoned version give way to those of the next.
+    /// The order of replacement: broken tasks first, and the leader last. Canaries of an abandoned version give way to those of the next.
     private func order(_ slots: [Slot]) -> [Slot] {
         let age = { (slot: Slot) in plan.canaries == nil ? 0 : slot.active.last?.specVersion?.index ?? 0 }
         return slots.sorted { left, right in
-            (isRunning(left) ? 1 : 0, age(right), left.key) < (isRunning(right) ? 1 : 0, age(left), right.key)
+            (rank(left), age(right), left.key) < (rank(right), age(left), right.key)
         }
     }
 
-    private func isRunning(_ slot: Slot) -> Bool { slot.active.contains { $0.status.state == .running } }
+    private func rank(_ slot: Slot) -> Int {
+        if leads(slot) { return 2 }
+        return slot.active.contains { $0.status.state == .running && $0.status.failedReadiness == nil } ? 1 : 0
+    }
+
+    private func leads(_ slot: Slot) -> Bool { leaderID != nil && slot.active.contains { $0.id == leaderID } }
 
     func isDirty(_ task: ClusterTask, _ draft: Draft) -> Bool { TaskFactory.isDirty(task, in: service, draft.snapshot) }
 

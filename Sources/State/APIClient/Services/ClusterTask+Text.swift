@@ -11,7 +11,9 @@ extension ClusterTask {
     package var place: String { "\(serviceID)/\(slot.map { "\($0)" } ?? nodeID ?? id)" }
 
     /// The output of its failing health check; nil if none fails.
-    package var healthTrouble: String? { status.failedCheck.map { "health check: \($0)" } }
+    package var healthTrouble: String? {
+ status.failedCheck.map { "health check: \($0)" } ?? status.failedReadiness.map { "readiness check: \($0)" }
+ }
 
     /// Why it does not run, in the words of the manager or the agent; empty if it does.
     package var trouble: String {

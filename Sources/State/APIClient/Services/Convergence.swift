@@ -95,7 +95,7 @@ package struct Convergence: Equatable {
                 reason: cause.trouble, isReasonOfEarlierTask: cause.id != newest.id,
                 isRejection: cause.status.state == .rejected,
                 isDone: isComplete
-                    || (isWanted && !isJob && newest.status.state == .running
+                    || (isWanted && !isJob && newest.status.state == .running && newest.status.failedReadiness == nil
                         && newest.status.containerStatus?.awaitsSecondAnswer != true
                         && newest.runningFirstStart == nil),
                 failures: lately.count,

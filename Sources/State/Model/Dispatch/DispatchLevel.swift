@@ -60,6 +60,8 @@ public enum DispatchLevel {
     public static let clientAddresses = 3
     /// `TaskData.load`, and recoveries without backups, which empty their volumes.
     public static let dumpLoads = 3
+    /// An agent runs the checks in `TaskSpec.checks`.
+    public static let taskChecks = 3
 }
 
 /// A program or kernel feature that a host may lack. Unknown names are kept and ignored.

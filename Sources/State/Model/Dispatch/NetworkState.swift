@@ -149,6 +149,20 @@ public struct Endpoint: Codable, Sendable, Equatable {
     public var aliases: [String]
     /// Running (and healthy): takes part in load balancing and `tasks.` names. Others keep their place in FDB and neighbours only.
     public var isReady: Bool
+    /// Set only for started tasks with a readiness check or a leader check. Agents of version 0.5.0 ignore it.
+    public var role: Role?
+
+    /// What the checks of a task mean for its names and connections. A task with a role keeps its own names while it is not ready.
+    public enum Role: UInt8, Codable, Sendable {
+        /// It gets no new connections, and its service has no leader check.
+        case unready = 1
+        /// It leads its service. Its connections are reset when it loses this role.
+        case leader
+        /// It is ready and does not lead. `followers.` and `tasks.` before the service's name lead to it.
+        case follower
+        /// It has a leader check, does not lead, and is not ready.
+        case candidate
+    }
 
     public init(
         taskID: String, taskName: String, serviceID: String, serviceName: String, nodeID: String,
@@ -199,6 +213,8 @@ public struct PublishedPort: Codable, Sendable, Equatable {
     /// Set in host mode: only this local task is behind the port. Nil in ingress mode: every ready endpoint of the
     /// service on the ingress network, local ones first.
     public var hostTaskID: String?
+    /// The `hostTaskID` of a port whose task is not ready. The port stays reserved, and has no backend.
+    public static let noTask = ""
     /// Whether it is open on 127.0.0.1 alone; nil for no. For agents that take `.localPorts`.
     public var isLocal: Bool?
     /// The ranges of the node's addresses on which it is open, sorted; nil for all, and where `isLocal` is set. For agents that reach

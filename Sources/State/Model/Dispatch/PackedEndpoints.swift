@@ -20,6 +20,8 @@ public struct PackedEndpoints: Sendable, Equatable {
         static let hasFormerService = Flags(rawValue: 2)
         static let nameEndsWithID = Flags(rawValue: 4)
         static let hasAliases = Flags(rawValue: 8)
+        /// The upper four bits are the `Endpoint.Role`, or 0.
+        static let roleShift: UInt8 = 4
     }
 
     /// The bytes of an endpoint whose texts are empty.
@@ -55,6 +57,7 @@ public struct PackedEndpoints: Sendable, Equatable {
                     taskID: taskID, taskName: name, serviceID: service.id, serviceName: service.name, nodeID: nodeID,
                     tunnelAddress: IPv4Address(value: tunnel), address: IPv4Address(value: address), aliases: aliases,
                     isReady: flags.contains(.isReady)))
+            endpoints[endpoints.count - 1].role = Endpoint.Role(rawValue: flags.rawValue >> Flags.roleShift)
         }
         try reader.expectEnd()
     }
@@ -73,7 +76,7 @@ public struct PackedEndpoints: Sendable, Equatable {
             if service == (endpoint.serviceID, endpoint.serviceName) { flags.insert(.hasFormerService) }
             if !endpoint.aliases.isEmpty { flags.insert(.hasAliases) }
             service = (endpoint.serviceID, endpoint.serviceName)
-            writer.integer(flags.rawValue)
+            writer.integer(flags.rawValue | (endpoint.role?.rawValue ?? 0) << Flags.roleShift)
             writer.string(endpoint.taskID)
             writer.string(endpoint.nodeID)
             writer.integer(endpoint.tunnelAddress.value)

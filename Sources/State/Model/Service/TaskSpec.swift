@@ -11,6 +11,8 @@ public struct TaskSpec: Codable, Sendable, Equatable {
     public var runtime: String?
     /// Set where the task is the place of a container that no service has; the node runs nothing for it.
     public var attachment: ContainerAttachment?
+    /// Set in the spec of a task, from the labels of its service. An extra field.
+    public var checks: TaskChecks?
 
     public init(
         containerSpec: ContainerSpec?, resources: ResourceRequirements? = nil, restartPolicy: RestartPolicy? = nil,
@@ -33,6 +35,7 @@ public struct TaskSpec: Codable, Sendable, Equatable {
         case forceUpdate = "ForceUpdate"
         case runtime = "Runtime"
         case attachment = "NetworkAttachmentSpec"
+        case checks = "Checks"
     }
 }
 

@@ -16,6 +16,8 @@ extension SettingTable {
         "martlet.backup.command martlet.backup.check martlet.backup.load": .init(.runsCommand),
         // It names the variables that a run may be given.
         "martlet.job.parameters": .init(.runsCommand),
+        // The node runs these checks and the handover in the containers.
+        "martlet.ready martlet.ready.* martlet.leader martlet.leader.*": .init(.runsCommand),
         // The node requests this page from the containers.
         "martlet.scale.metric": .init(.runsCommand, preview: .drop),
         // Prometheus requests this page from the containers.
@@ -58,6 +60,8 @@ extension SettingTable {
         "ServiceSpec.mode EndpointSpec.ports": .init(.claims, preview: .adapt),
         "ServiceSpec.networks TaskSpec.networks": .init(.reachesNode, .namesObject, preview: .adapt),
         "TaskSpec.logDriver": .init(.reachesNode),
+        // Only tasks have it.
+        "TaskSpec.checks": .init(.runsCommand, preview: .refuse),
         // No service can have it.
         "TaskSpec.attachment": .init(.namesObject, preview: .refuse),
         // Each member of a container counts as a command, because it can change what the program does.

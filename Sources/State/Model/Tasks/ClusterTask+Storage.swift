@@ -40,6 +40,7 @@ extension ClusterTask {
         public var formerPorts: [UInt16]?
         public var startLimit: Int64?
         public var isFinal: Bool?
+        public var leadership: TaskLeadership?
 
         enum CodingKeys: String, CodingKey {
             case id = "ID"
@@ -78,6 +79,7 @@ extension ClusterTask {
             case formerPorts = "FormerPorts"
             case startLimit = "StartLimit"
             case isFinal = "Final"
+            case leadership = "Leadership"
         }
     }
 

@@ -184,6 +184,11 @@ public struct ClusterTask: ClusterObject {
         get { storage.fields.isFinal }
         set { ownStorage().fields.isFinal = newValue }
     }
+    /// Set once it has passed its leader check. An extra field.
+    @inlinable public var leadership: TaskLeadership? {
+        get { storage.fields.leadership }
+        set { ownStorage().fields.leadership = newValue }
+    }
 
     public var name: String? { nil }
 
@@ -212,8 +217,11 @@ public struct ClusterTask: ClusterObject {
 }
 
 extension ClusterTask {
-    /// Whether the task answers requests: it runs, is to go on running, and is not known to be unhealthy.
-    public var isServing: Bool {
+    /// Whether the task can take requests: it `runsAsDesired`, and does not fail its readiness check.
+    public var isServing: Bool { runsAsDesired && status.failedReadiness == nil }
+
+    /// Whether the task runs, is to go on running, and is not known to be unhealthy.
+    public var runsAsDesired: Bool {
         status.state == .running && desiredState == .running && status.isUnhealthy != true
     }
 

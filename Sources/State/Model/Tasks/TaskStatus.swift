@@ -13,6 +13,10 @@ public struct TaskStatus: Codable, Sendable, Equatable {
     public var isUnhealthy: Bool?
     /// One line of the output of its failing health check, while it starts and after it failed as unhealthy. An extra field.
     public var failedCheck: String?
+    /// Why its readiness check fails; nil while it passes. An extra field.
+    public var failedReadiness: String?
+    /// Set while it passes its leader check: the `TaskLeadership.challenge` that its node knew before the check. An extra field.
+    public var leaderClaim: Int?
     /// How many of its processes the kernel has killed for lack of memory, as far as reported; nil for none. An extra field.
     public var memoryKills: Int?
     /// True if these kills happened because its node ran out of memory, and the task had not reached a limit of its own. An extra field.
@@ -55,6 +59,8 @@ public struct TaskStatus: Codable, Sendable, Equatable {
         case portStatus = "PortStatus"
         case isUnhealthy = "Unhealthy"
         case failedCheck = "FailedCheck"
+        case failedReadiness = "FailedReadiness"
+        case leaderClaim = "LeaderClaim"
         case memoryKills = "MemoryKills"
         case wasNodeOutOfMemory = "NodeOutOfMemory"
         case memoryKillsReportedAt = "MemoryKillsReportedAt"

@@ -101,6 +101,8 @@ public enum CommandLevel {
     public static let unreadUnlockKeys = 15
     /// Tasks that leave their node only when their successor is ready (`ClusterTask.movesFrom`).
     public static let moves = 16
+    /// Readiness checks and leader checks.
+    public static let taskChecks = 16
     /// `SlotHostname`.
     public static let hostnames = 16
     /// Pinned backups, and operations that undo a restore.

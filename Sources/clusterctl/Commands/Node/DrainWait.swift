@@ -57,7 +57,7 @@ enum DrainWait {
 
     /// Whether the managers have yet to look for another node for one of the services of these tasks.
     private static func isUndecided(_ tasks: [ClusterTask], in session: Session) async throws -> Bool {
-        let leaving = tasks.leavingOnDrain.filter { $0.isServing && $0.slot != nil && $0.mainTask == nil }
+        let leaving = tasks.leavingOnDrain.filter { $0.runsAsDesired && $0.slot != nil && $0.mainTask == nil }
         let services = Set(leaving.map(\.serviceID)).sorted().prefix(checkedServices)
         guard !services.isEmpty else { return false }
         let all = try await session.engine.fetch(

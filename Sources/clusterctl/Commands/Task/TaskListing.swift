@@ -12,6 +12,9 @@ enum TaskListing {
     ) -> Listing {
         let services = Dictionary(services.map { ($0.id, $0) }) { first, _ in first }
         let (nodes, down) = (all.namesByID, Set(all.filter { $0.status.state == .down }.map(\.id)))
+        let statuses = Dictionary(all.map { ($0.id, $0.status) }) { first, _ in first }
+        let claims = Dictionary(grouping: tasks.map(\.value).filter(\.claimsLeadership), by: \.serviceID)
+        let leaders = Set(claims.values.compactMap { ClusterTask.leader(among: $0) { statuses[$0] }?.id })
         return Listing(
             [
                 "ID": "ID", "NAME": "Name", "IMAGE": "Image", "NODE": "Node", "DESIRED STATE": "DesiredState",
@@ -32,7 +35,7 @@ enum TaskListing {
                         isTruncated ? PinnedImage(image).withoutManifest : image, node,
                         value.desiredState.rawValue.firstUppercased,
                         isUnknown
-                            ? "Unknown (node is down)" : state(of: value, in: services[value.serviceID], now: now),
+                            ? "Unknown (node is down)" : state(of: value, in: services[value.serviceID], isLeader: leaders.contains(value.id), now: now),
                         isTruncated ? Terminal.truncated(why, to: 60) : why,
                         (value.status.portStatus?.ports ?? []).map(\.text).joined(separator: ", "),
                     ],
@@ -40,12 +43,15 @@ enum TaskListing {
             })
     }
 
-    /// `Running 5 seconds ago`, `Running 5 seconds ago (canary)` or `Standby 2 minutes ago`.
-    static func state(of task: ClusterTask, in service: Service?, now: Timestamp) -> String {
+    /// `Running 5 seconds ago`, `Running 5 seconds ago (leader, canary)` or `Standby 2 minutes ago`.
+    static func state(of task: ClusterTask, in service: Service?, isLeader: Bool = false, now: Timestamp) -> String {
         let isStandby = task.status.state == .running && service?.serves(task) == false
         let word = isStandby ? "Standby" : task.status.state.rawValue.firstUppercased
         let age = DurationText.ago(task.status.timestamp, now: now).firstLowercased
-        return "\(word) \(age)\(service?.hasCanary(task) == true ? " (canary)" : "")"
+        let isUnready = task.status.state == .running && task.status.failedReadiness != nil
+        let notes = [(isLeader, "leader"), (isUnready, "not ready"), (service?.hasCanary(task) == true, "canary")]
+            .filter(\.0).map(\.1)
+        return "\(word) \(age)" + (notes.isEmpty ? "" : " (\(notes.joined(separator: ", ")))")
     }
 
     /// Of each slot only the newest task, and any other that still should run or does.

@@ -25,10 +25,17 @@ struct TaskRegistration {
 
     /// The state of a task that is in the catalog.
     enum Health {
-        case starting, running, unhealthy
+        case starting, running, unhealthy, unready
 
         /// The output of the task's check.
-        var text: String { self == .starting ? "not running yet" : self == .running ? "running" : "unhealthy" }
+        var text: String {
+            switch self {
+            case .starting: "not running yet"
+            case .running: "running"
+            case .unhealthy: "unhealthy"
+            case .unready: "not ready"
+            }
+        }
 
         /// Nil unless the task is in the catalog: from when it has a node until it is to stop, which is before it is told so.
         init?(_ task: ClusterTask) {
@@ -36,7 +43,7 @@ struct TaskRegistration {
             guard task.desiredState == .running, state >= .assigned, state <= .running,
                 task.serviceID != ClusterTask.noService
             else { return nil }
-            self = state != .running ? .starting : task.status.isUnhealthy == true ? .unhealthy : .running
+            self = state != .running ? .starting : task.isServing ? .running : task.runsAsDesired ? .unready : .unhealthy
         }
     }
 
@@ -79,7 +86,7 @@ struct TaskRegistration {
     /// Whether the catalog shows both states of a task alike. It compares all that this type reads of a task.
     static func looksSame(_ old: ClusterTask?, _ new: ClusterTask?) -> Bool {
         let health = old.flatMap { Health($0) }
-        guard health == new.flatMap({ Health($0) }) else { return false }
+        guard health == new.flatMap({ Health($0) }), (old?.hasValidClaim == true) == (new?.hasValidClaim == true) else { return false }
         guard health != nil, let old, let new else { return true }
         return old.nodeID == new.nodeID && old.serviceID == new.serviceID && old.slot == new.slot
             && old.specVersion == new.specVersion && old.networksAttachments == new.networksAttachments

@@ -10,6 +10,8 @@ import Store
 struct ServiceFindings {
     /// The key of the alert about tasks. It stays the same alert when a stuck service begins to restart.
     private static let tasksKey = "tasks"
+    /// How long an election may take. New connections wait as long.
+    private static let electionTime: Duration = .seconds(30)
 
     let service: Service
     let snapshot: Snapshot
@@ -33,7 +35,7 @@ struct ServiceFindings {
         if service.isPaused { Self.cover(&memory, by: &update) }
         // It has the commands that help, so an update that it has paused does not cover it.
         if let start = firstStart(health, &time) { tasks = start }
-        return [tasks, memory, update, run ?? skippedRuns, ports, image, separateDatabases].compactMap(\.self)
+        return [tasks, leader(health), memory, update, run ?? skippedRuns, ports, image, separateDatabases].compactMap(\.self)
     }
 
     private static func cover(_ effect: inout Finding?, by cause: inout Finding?) {
@@ -73,6 +75,27 @@ struct ServiceFindings {
             isLoop ? .serviceRestarting : .serviceDegraded, severity, key: Self.tasksKey,
             "\(name) \(isLoop ? "keeps restarting and " : "")runs \(count). \(detail)", advice: advice,
             after: trouble.state == .recovering ? nil : trouble.state == .stuck ? stuck : .zero)
+    }
+
+    /// No leader, or several tasks that pass the leader check. A service without running tasks has the alert about its tasks.
+    private func leader(_ health: ServiceHealth) -> Finding? {
+        guard service.spec.hasLeaderCheck, health.running > 0, !service.isHeldBySleep else { return nil }
+        let tasks = snapshot.taskSet(ofService: service.id).filter {
+            $0.status.state == .running && $0.spec.checks?.leader != nil
+        }
+        guard !tasks.isEmpty else { return nil }
+        guard let leader = snapshot.leader(ofService: service.id) else {
+            return finding(
+                .serviceDegraded, .critical, key: "leader",
+                "\(name) has no leader: none of its tasks passes the leader check, so it gets no traffic",
+                advice: readLogs, after: Self.electionTime)
+        }
+        let claims = tasks.count { $0.hasValidClaim && $0.nodeID.map(snapshot.isUp) == true }
+        guard claims > 1 else { return nil }
+        return finding(
+            .serviceDegraded, .warning, key: "leaders",
+            "\(claims) tasks of \(name) pass the leader check. Only \(leader.placeName(in: snapshot)) gets its traffic",
+            advice: readLogs, after: Self.electionTime)
     }
 
     /// A first start that has failed, or has run for longer than its release allows.

@@ -1,0 +1,112 @@
+import Platform
+
+/// The checks that decide which tasks of a service get traffic. Unlike a health check, they never stop a task.
+public struct TaskChecks: Codable, Sendable, Equatable {
+    /// A label with an invalid name or value.
+    public struct Mistake: Error, CustomStringConvertible {
+        public let label: String
+        public let description: String
+    }
+
+    /// The command that makes a leader pass its role to another task.
+    public struct Handover: Codable, Sendable, Equatable {
+        public var command: [String]
+        /// Nanoseconds for the command, and for the leader check to fail afterwards.
+        public var timeout: Int64 = 30_000_000_000
+
+        enum CodingKeys: String, CodingKey {
+            case command = "Command"
+            case timeout = "Timeout"
+        }
+    }
+
+    public static let readinessLabel = "martlet.ready"
+    public static let leaderLabel = "martlet.leader"
+    public static let handoverLabel = "martlet.leader.handover"
+    /// From 100 ms to an hour, in nanoseconds.
+    private static let times: ClosedRange<Int64> = 100_000_000...3_600_000_000_000
+    private static let retries = 1...1_000
+
+    public var readiness: TaskCheck?
+    public var leader: TaskCheck?
+    public var handover: Handover?
+
+    /// Whether a label is one of the two checks or an option of them.
+    public static func isLabel(_ key: String) -> Bool {
+        [readinessLabel, leaderLabel].contains { key == $0 || key.hasPrefix(bytes: $0 + ".") }
+    }
+
+    /// Reads the labels of a service. Nil if they ask for no check.
+    public init?(labels: [String: String]?) throws(Mistake) {
+        guard let labels, labels.keys.contains(where: Self.isLabel) else { return nil }
+        var unread = labels.filter { Self.isLabel($0.key) }
+        readiness = try Self.takeCheck(Self.readinessLabel, from: &unread)
+        leader = try Self.takeCheck(Self.leaderLabel, from: &unread)
+        if leader != nil, let text = unread.removeValue(forKey: Self.handoverLabel) {
+            guard let command = TaskCheck.Probe.arguments(of: text) else {
+                throw Self.mistake(Self.handoverLabel, text, "a command")
+            }
+            var given = Handover(command: command)
+            if let time = try Self.takeTime(Self.handoverLabel + ".timeout", from: &unread) { given.timeout = time }
+            handover = given
+        }
+        guard let key = unread.keys.min() else { return }
+        throw Mistake(
+            label: key,
+            description: "the label \(key.prefix(80)) is unknown, or the check that it belongs to is not set. "
+                + "A check has the options interval, timeout and retries, and a leader check also handover and handover.timeout"
+        )
+    }
+
+    private static func takeCheck(_ label: String, from labels: inout [String: String]) throws(Mistake) -> TaskCheck? {
+        guard let text = labels.removeValue(forKey: label) else { return nil }
+        guard let probe = TaskCheck.Probe(text) else {
+            throw mistake(label, text, "http:PORT/PATH, tcp:PORT or cmd:COMMAND")
+        }
+        var check = TaskCheck(probe)
+        if let time = try takeTime(label + ".interval", from: &labels) { check.interval = time }
+        if let time = try takeTime(label + ".timeout", from: &labels) { check.timeout = time }
+        if let text = labels.removeValue(forKey: label + ".retries") {
+            guard let count = Int(text), retries.contains(count) else {
+                throw mistake(label + ".retries", text, "a number from 1 to 1000")
+            }
+            check.retries = count
+        }
+        return check
+    }
+
+    private static func takeTime(_ label: String, from labels: inout [String: String]) throws(Mistake) -> Int64? {
+        guard let text = labels.removeValue(forKey: label) else { return nil }
+        guard let time = Quantity.nanoseconds(text), times.contains(time) else {
+            throw mistake(label, text, "a duration from 100ms to 1h")
+        }
+        return time
+    }
+
+    private static func mistake(_ label: String, _ value: String, _ expected: String) -> Mistake {
+        Mistake(label: label, description: "the label \(label) must be \(expected), not '\(value.prefix(60))'")
+    }
+
+    enum CodingKeys: String, CodingKey {
+        case readiness = "Readiness"
+        case leader = "Leader"
+        case handover = "Handover"
+    }
+}
+
+extension ServiceSpec {
+    /// Whether its name leads to one leader.
+    public var hasLeaderCheck: Bool { labels?[TaskChecks.leaderLabel] != nil }
+
+    /// Whether it or its container has a label of a readiness check or a leader check.
+    public var hasCheckLabels: Bool {
+        [labels, taskTemplate.containerSpec?.labels].contains { $0?.keys.contains(where: TaskChecks.isLabel) == true }
+    }
+}
+
+extension TaskSpec {
+    /// The longest that a stop takes on the node, including the handover of a leader.
+    public var stopLimit: Duration? {
+        containerSpec.map { $0.stopLimit + .nanoseconds(checks?.handover?.timeout ?? 0) }
+    }
+}
