@@ -49,6 +49,7 @@ private struct VanishingContainers: TaskEngine {
     func answer(of id: String, to check: TaskRouting.Check, at address: String, within limit: Duration) async -> Int? {
         await engine.answer(of: id, to: check, at: address, within: limit)
     }
+    func attempt(_ check: TaskCheck, in id: String) async -> String? { await engine.attempt(check, in: id) }
     func page(of id: String, port: UInt16, path: String) async throws -> [UInt8] {
         try await engine.page(of: id, port: port, path: path)
     }

@@ -32,9 +32,13 @@ enum NameScope {
         let container = task.spec.containerSpec
         let ownNames = ([task.serviceName] + attachments.flatMap { $0.aliases ?? [] }).map { $0.lowercased() }
         // Other replicas must not pass the health check for a new task. Without such a check, a new task may be looking for its peers.
-        let checksOwnName = !hosts(in: container?.healthcheck?.test ?? []).isDisjoint(with: ownNames)
+        var commands = container?.healthcheck?.test ?? []
+        if case .command(let arguments)? = task.spec.checks?.readiness?.probe { commands += arguments }
+        let checksOwnName = !hosts(in: commands).isDisjoint(with: ownNames)
         var scopes: [NameScope] = [checksOwnName ? .unreadyTask(task.id) : .firstTask(task.id)]
         if task.labels?[StackLabel.replicas] != nil { scopes.append(.onlyTask(task.id)) }
+        // The name of a service with a leader check must never lead to another task than the leader.
+        if task.spec.checks?.leader != nil { scopes = [] }
         if let stack = container?.labels?[VirtualService.stackLabel] { scopes.append(.stack(stack)) }
         let networkIDs = attachments.map(\.network.id)
         return scopes.flatMap { scope in networkIDs.map(scope.id) } + networkIDs
@@ -86,7 +90,7 @@ enum NameScope {
                 }
             }
         }
-        let ambiguous = Set(owners.filter { $0.value.count > 1 }.keys.flatMap { [$0, "tasks.\($0)"] })
+        let ambiguous = Set(owners.filter { $0.value.count > 1 }.keys.flatMap { [$0, "tasks.\($0)", "followers.\($0)"] })
         guard !ambiguous.isEmpty else { return [] }
         return networks.flatMap { network in
             let endpoints = Dictionary(grouping: network.endpoints) { stacks[$0.serviceID] }

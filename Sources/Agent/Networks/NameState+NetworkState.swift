@@ -9,7 +9,7 @@ extension NameState {
     ///
     /// For each service its name and aliases → its virtual address, or without one (`dnsrr`) the addresses of its ready tasks;
     /// with `tasks.` before them → the addresses of its ready tasks. For each task its own name, its container's short ID and aliases. Tasks that are not
-    /// ready keep their names, without an address.
+    /// ready keep their names, without an address unless they have an `Endpoint.Role`. `followers.` → the ready tasks beside a leader.
     ///
     /// - Parameter nodeID: the node whose tasks get the names of `NameScope`.
     public init(_ state: NetworkState, nodeID: String) {
@@ -47,19 +47,23 @@ extension NetworkNames {
         }
 
         var ready: [String: [HostAddress]] = [:]
+        var followers: [String: [HostAddress]] = [:]
+        let lost = Set(network.lostAddresses ?? [])
         var pointers: [NamePointer] = []
         let serviceNames = Set(network.services.flatMap(\.names))
         for endpoint in network.endpoints {
             let own = network.addresses(of: endpoint)
-            if endpoint.isReady {
-                ready[endpoint.serviceID, default: []] += own
-                pointers += own.map { NamePointer(address: $0, name: endpoint.taskName) }
+            if endpoint.isReady { ready[endpoint.serviceID, default: []] += own }
+            if let role = endpoint.role, role != .unready {
+                followers[endpoint.serviceID, default: []] += role == .follower ? own : []
             }
+            let hasOwnNames = endpoint.isReady || endpoint.role != nil && !lost.contains(endpoint.address)
+            if hasOwnNames { pointers += own.map { NamePointer(address: $0, name: endpoint.taskName) } }
             let shortID = Worker.shortContainerID(endpoint.taskID)
             // A hostname may be that of the service, whose address balances.
             let aliases = endpoint.aliases.filter { !serviceNames.contains($0.lowercased()) }
             for name in [endpoint.taskName, shortID] + aliases {
-                add(name, endpoint.isReady ? own : [])
+                add(name, hasOwnNames ? own : [])
             }
         }
         for service in network.services {
@@ -67,7 +71,8 @@ extension NetworkNames {
             let virtual = service.address.map { HostAddress.ipv4($0) }
             for name in service.names {
                 add(name, virtual.map { [$0] } ?? tasks)
-                add("tasks.\(name)", tasks)
+                add("tasks.\(name)", tasks + (followers[service.id] ?? []))
+                if let addresses = followers[service.id] { add("followers.\(name)", addresses) }
             }
             if let virtual {
                 pointers.append(NamePointer(address: virtual, name: service.name))

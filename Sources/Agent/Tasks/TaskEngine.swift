@@ -41,6 +41,8 @@ public protocol TaskEngine: Sendable {
     func hostConsumption() async -> Consumption?
     /// The HTTP status with which the container answers a route's request; nil if it does not answer in time.
     func answer(of id: String, to check: TaskRouting.Check, at address: String, within limit: Duration) async -> Int?
+    /// Makes one attempt of a readiness check or a leader check. Returns why it has failed; nil if it has passed.
+    func attempt(_ check: TaskCheck, in id: String) async -> String?
     /// A page that the container serves.
     func page(of id: String, port: UInt16, path: String) async throws -> [UInt8]
 }

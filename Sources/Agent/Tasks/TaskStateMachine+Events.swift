@@ -30,6 +30,10 @@ extension TaskStateMachine {
         case primed(String?)
         /// Its health has changed, or a check has failed while it starts. `failedCheck` is `ContainerHealth.lastFailure`.
         case health(ContainerHealth.Status, failedCheck: String? = nil)
+        /// Its readiness check passes, or fails for this reason.
+        case readiness(failure: String?)
+        /// Its leader check passes or fails. See `TaskStatus.leaderClaim`.
+        case leaderCheck(claim: Int?)
         /// The kernel has killed processes of its running container. The event is repeated for as long as that runs.
         case memoryKills(MemoryKills)
         /// The pause after `.drain` is over.
@@ -76,6 +80,10 @@ extension TaskStateMachine {
         case watchPorts
         /// Say `.answered` of a task that runs.
         case ask
+        /// Run its readiness check and its leader check for as long as the container runs.
+        case check
+        /// Run its handover command, although it does not stop.
+        case handOver
         /// Give the nodes time to hear that it takes no more requests.
         case drain
         /// Ask the container to stop, then kill it.

@@ -27,6 +27,9 @@ struct TaskStateMachine: Sendable, Equatable {
     private var isUnhealthy = false
     /// Whether it runs, for the managers, only once its health check passes or the ports of its routes are open.
     private var isChecked = false
+    /// Whether its readiness check passes. It matters only until the task runs.
+    private var passesReadiness = false
+    private var readinessReports = ReportThrottle()
     /// Commands that follow the start are not done.
     private var isPriming = false
     /// One of them has failed, so that the container has to go.
@@ -91,7 +94,7 @@ struct TaskStateMachine: Sendable, Equatable {
             let begun = isKnown ? [] : nowStarted(container.process?.pid, at: now)
             (health, failedCheck) = (container.health?.status ?? .starting, container.health?.lastFailure)
             return begun + followHealth(at: now) + (isChecked && container.health == nil ? [.awaitPorts] : [])
-                + (status.containerStatus?.closedPorts == nil ? [] : [.watchPorts]) + step(at: now)
+                + (status.containerStatus?.closedPorts == nil ? [] : [.watchPorts]) + checks + step(at: now)
         }
         if let exit = container?.exit, status.state >= .starting { return ended(exit, at: now) + step(at: now) }
         guard container == nil, status.state >= .ready else { return step(at: now) }
@@ -108,6 +111,7 @@ struct TaskStateMachine: Sendable, Equatable {
             let wanted = max(task.desiredState, newer.desiredState)
             if status.state == .running, newer.routing?.ports != task.routing?.ports { actions.append(.watchPorts) }
             if status.state == .running, newer.routing?.askedAt != task.routing?.askedAt { actions.append(.ask) }
+            if newer.leadership?.yields == true, task.leadership?.yields != true { actions.append(.handOver) }
             task = newer
             task.desiredState = wanted
             isAssigned = true
@@ -131,7 +135,7 @@ struct TaskStateMachine: Sendable, Equatable {
                 isRunning = true
                 self.isChecked = isChecked || awaitsPorts
                 isPriming = hasHooks
-                actions += nowStarted(pid, at: now) + followHealth(at: now)
+                actions += nowStarted(pid, at: now) + followHealth(at: now) + checks
                 if !isChecked, awaitsPorts { actions.append(.awaitPorts) }
             }
         case .primed(let failure):
@@ -142,6 +146,8 @@ struct TaskStateMachine: Sendable, Equatable {
             self.health = health
             if !isUnhealthy { self.failedCheck = failedCheck }
             actions += followHealth(at: now)
+        case .readiness(let failure): actions += note(readiness: failure, at: now)
+        case .leaderCheck(let claim): actions += note(claim: claim)
         case .closedPorts(let ports):
             guard status.state == .running, ports != status.containerStatus?.closedPorts ?? [] else { break }
             status.containerStatus?.closedPorts = ports.isEmpty ? nil : ports
@@ -241,6 +247,41 @@ struct TaskStateMachine: Sendable, Equatable {
         become(.starting, "waiting for the container to be healthy", awaitsHealth: true, pid: pid, at: now)
     }
 
+    /// A task with a readiness check is `starting` until it has passed that once, so that all waits for a start include it.
+    private mutating func runIfReady(pid: Int32? = nil, at now: Timestamp) -> [Action] {
+        guard task.spec.checks?.readiness == nil || passesReadiness || status.state >= .running else {
+            return become(.starting, "waiting for the container to be ready", awaitsHealth: true, pid: pid, at: now)
+        }
+        return become(.running, restarts.message, pid: pid, at: now)
+    }
+
+    private var checks: [Action] { task.spec.checks == nil ? [] : [.check] }
+
+    private mutating func note(readiness failure: String?, at now: Timestamp) -> [Action] {
+        guard isRunning, isWanted, !isUnhealthy, !endsWithHost else { return [] }
+        passesReadiness = failure == nil
+        var actions: [Action] = []
+        // The output of a command may differ at each attempt.
+        if failure != status.failedReadiness,
+            failure == nil || status.failedReadiness == nil || readinessReports.admit(at: now)
+        {
+            status.failedReadiness = failure
+            actions = [.report]
+        }
+        guard status.state == .starting, !isPriming, !isChecked || health == .healthy else { return actions }
+        let started = runIfReady(at: now)
+        return started.isEmpty ? actions : started
+    }
+
+    private mutating func note(claim: Int?) -> [Action] {
+        guard isRunning, claim != status.leaderClaim else { return [] }
+        status.leaderClaim = claim
+        return [.report]
+    }
+
+    /// Whether it leads, and is well enough to run its handover command.
+    var mayHandOver: Bool { isRunning && !isUnhealthy && status.leaderClaim != nil }
+
     /// Whether commands follow the start of the container.
     private var hasHooks: Bool { task.spec.containerSpec?.postStart?.isEmpty == false || task.data?.load != nil }
 
@@ -250,15 +291,15 @@ struct TaskStateMachine: Sendable, Equatable {
             let message = task.data?.load == nil ? "running the commands of post_start" : "loading its dump"
             return become(.starting, message, pid: pid, at: now) + [.prime]
         }
-        return isChecked ? awaitHealth(pid: pid, at: now) : become(.running, restarts.message, pid: pid, at: now)
+        return isChecked ? awaitHealth(pid: pid, at: now) : runIfReady(pid: pid, at: now)
     }
 
     /// Reports an unhealthy container. If it served requests, it gets no more of them before it is stopped.
     private mutating func followHealth(at now: Timestamp) -> [Action] {
         guard isRunning, !isUnhealthy, !endsWithHost else { return [] }
         switch health {
-        case .starting: return status.awaitsHealth ? awaitHealth(at: now) : []
-        case .healthy: return isPriming ? [] : become(.running, restarts.message, at: now)
+        case .starting: return status.awaitsHealth && isChecked ? awaitHealth(at: now) : []
+        case .healthy: return isPriming ? [] : runIfReady(at: now)
         case .unhealthy:
             isUnhealthy = true
             return leaveLoadBalancing(at: now)
@@ -300,9 +341,9 @@ struct TaskStateMachine: Sendable, Equatable {
     /// Whether its container runs or is being started.
     var mayHaveProcess: Bool { isRunning || underWay == .start }
 
-    /// Whether the task has ended, has been reported as unhealthy, or is being restarted.
+    /// Whether the task has ended, has been reported as unhealthy or not ready, or is being restarted.
     var hasStoppedServing: Bool {
-        status.state.isTerminal || status.isUnhealthy == true || restarts.count > 0 && status.state < .running
+        status.state.isTerminal || status.isUnhealthy == true || status.failedReadiness != nil || restarts.count > 0 && status.state < .running
     }
 
     /// The next step, if nothing is under way.
@@ -424,6 +465,10 @@ struct TaskStateMachine: Sendable, Equatable {
         changed.wasNodeOutOfMemory = status.wasNodeOutOfMemory
         if let kills = exit?.memoryKills { changed.note(kills) }
         changed.awaitsHealth = awaitsHealth
+        if !state.isTerminal {
+            changed.failedReadiness = status.failedReadiness
+            changed.leaderClaim = status.leaderClaim
+        }
         if state == .starting || state == .failed && isUnhealthy { changed.failedCheck = failedCheck }
         if changed.state == status.state, changed.error == status.error, changed.message == status.message,
             changed.containerStatus == status.containerStatus, changed.failedCheck == status.failedCheck

@@ -13,7 +13,7 @@ extension Worker {
     var stopSequence: StopSequence {
         let tasks = unstoppedTasks
         let steps = Dictionary(tasks.map { ($0.serviceName, step(of: $0)) }) { first, _ in first }
-        let stopLimit = { (task: ClusterTask?) in task?.spec.containerSpec?.stopLimit ?? .zero }
+        let stopLimit = { (task: ClusterTask?) in task?.spec.stopLimit ?? .zero }
         return StopSequence(
             tasks.map { task in
                 let main = main(of: task)

@@ -18,12 +18,12 @@ extension Worker {
         }
     }
 
-    /// Stops the traffic to a task of this node that has ended or is unhealthy. The managers do the same, unless the node is cut off.
-    /// A task that the node has restarted gets it again.
+    /// Stops the traffic to a task of this node that has ended, is unhealthy, or fails a check. The managers do the same, unless the node
+    /// is cut off. A task that the node has restarted, or that passes its check, gets it again.
     func withdrawIfFailed(_ taskID: String) {
-        guard let machine = machines[taskID], machine.hasStoppedServing || machine.restarts.count > 0,
+        guard let machine = machines[taskID], machine.hasStoppedServing || machine.restarts.count > 0 || machine.task.spec.checks != nil,
             !isWithdrawalPending,
-            networkState.networks.contains(where: { $0.endpoints.contains { $0.isReady && $0.taskID == taskID } })
+            networkState.networks.contains(where: { $0.endpoints.contains { $0.isInUse && $0.taskID == taskID } })
         else { return }
         isWithdrawalPending = true
         // Ends when the state is applied. Tasks that fail before it begins share it.
@@ -39,10 +39,16 @@ extension Worker {
     private func applyWithoutFailedTasks() async throws {
         var state = networkState
         for (network, content) in networkState.networks.enumerated() {
-            for (place, endpoint) in content.endpoints.enumerated()
-            where endpoint.isReady && endpoint.nodeID == nodeID && machines[endpoint.taskID]?.hasStoppedServing == true
-            {
+            for (place, endpoint) in content.endpoints.enumerated() where endpoint.nodeID == nodeID && endpoint.isInUse {
+                guard let machine = machines[endpoint.taskID] else { continue }
+                let hasResigned = endpoint.role == .leader && machine.status.leaderClaim == nil
+                guard hasResigned || machine.hasStoppedServing else { continue }
                 state.networks[network].endpoints[place].isReady = false
+                if hasResigned || endpoint.role == .follower {
+                    state.networks[network].endpoints[place].role = .candidate
+                } else if endpoint.role == nil, machine.status.failedReadiness != nil {
+                    state.networks[network].endpoints[place].role = .unready
+                }
             }
         }
         try await networking.apply(state)
@@ -63,4 +69,9 @@ extension Worker {
             if networkState.revision == revision { appliedNetworks = revision }
         } catch { applyLater(revision) }
     }
+}
+
+extension Endpoint {
+    /// Whether a name of its service leads to it, or did so for connections that are still open.
+    fileprivate var isInUse: Bool { isReady || role == .leader || role == .follower }
 }

@@ -30,6 +30,8 @@ public actor Worker {
     var awaitedPlaces: [String: CheckedContinuation<ClusterTask, any Error>] = [:]
     /// Those that are on the cluster's networks, by ID.
     var joinedContainers: [String: OverlaySandbox] = [:]
+    /// The handovers of leaders that are in progress, by task ID.
+    var handovers: [String: Task<Void, Never>] = [:]
     let connections = Gate(width: 1)
     private var files = HeldFiles()
     var contact: ManagerContact
@@ -252,9 +254,13 @@ public actor Worker {
             case .watchPorts: Task { await watchPorts(of: taskID) }
             // Ends with the answer, or at its time limit.
             case .ask: Task { _ = await ask(task, within: AnswerLimits.times.pauses.upperBound) }
+            case .check: beginChecks(of: task)
+            // Ends at the time limit of the handover.
+            case .handOver: Task { await handOver(task) }
             case .drain: drain(taskID)
             case .stop:
                 begin(taskID) { worker in
+                    await worker.handOver(task)
                     await worker.membersStop(with: taskID)
                     await worker.noteFirstStart(of: taskID)
                     await worker.prepareStop(of: task)

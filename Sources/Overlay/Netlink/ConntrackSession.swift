@@ -10,6 +10,8 @@ final class ConntrackSession {
         var transport: UInt8
         var originalDestination: Address
         var originalPort: UInt16 = 0
+        /// The client's port.
+        var sourcePort: UInt16 = 0
         /// The address that answers: the backend's own after translation.
         var replySource: Address
         var replyPort: UInt16 = 0
@@ -63,6 +65,7 @@ final class ConntrackSession {
             return Flow(
                 transport: transport, originalDestination: destination,
                 originalPort: originalTransport.number(CTA_PROTO_DST_PORT).map(UInt16.init(bigEndian:)) ?? 0,
+                sourcePort: originalTransport.number(CTA_PROTO_SRC_PORT).map(UInt16.init(bigEndian:)) ?? 0,
                 replySource: source,
                 replyPort: replyTransport.number(CTA_PROTO_SRC_PORT).map(UInt16.init(bigEndian:)) ?? 0,
                 isAnswered: status & Self.seenReply != 0,

@@ -90,7 +90,9 @@ extension NodeNetwork {
             guard !backends.isEmpty else { return nil }
             return .init(transport: port.transport, port: port.port, targetPort: port.targetPort, backends: backends)
         }
-        return IngressRules(address: router.address.address, ports: ports, lost: lostAddresses[ingress])
+        // Connections to a previous leader are refused from their next packet on.
+        let deposed = ingress.endpoints.filter { $0.role == .follower || $0.role == .candidate }.map(\.address)
+        return IngressRules(address: router.address.address, ports: ports, lost: lostAddresses[ingress] + deposed)
     }
 
     /// Makes the router's rules be these; nil if there is no router.

@@ -134,6 +134,8 @@ public actor NodeNetwork {
         if losesIngressTask(by: state) { forgetConnectionsToEndedTasks() }
         waits.follow(state, until: loop.time.monotonic + configuration.successorWait)
         scheduleWaitCheck()
+        let previous = self.state
+        defer { resetConnectionsToDeposedLeaders(in: state, since: previous) }
         self.state = state
         if takeover == .awaitingManagers { takeover = .done }
         scheduleRepair()

@@ -54,6 +54,15 @@ struct ContainerDialer: Sendable {
         return try SocketStream(adopting: Descriptor(owning: socket), loop: loop)
     }
 
+    /// Connects to a port on 127.0.0.1, or else at the address where a program listens. Listing the listeners is slow on a busy host.
+    func connect(preferringLoopback port: UInt16, loop: EventLoop) async throws -> SocketStream {
+        let socket = try? await namespace.perform {
+            try Self.connect(SOCK_STREAM, to: .ipv4(.loopback, port)).release()
+        }
+        guard let socket else { return try await connect(toPort: port, loop: loop) }
+        return try SocketStream(adopting: Descriptor(owning: socket), loop: loop)
+    }
+
     /// Looks the host up, connects to its port, and sends it small and large packets.
     func trial(of host: String, port: UInt16?) async throws -> ConnectionTrial {
         try await namespace.perform {

@@ -74,9 +74,13 @@ export const isAsleep = (service) =>
   service?.Sleep?.Phase === 'asleep' && service.Spec.Labels?.['martlet.stopped'] !== 'true';
 
 /** Whether the task has the newest claim to lead its service. @param {Api.Task} task */
-const leads = (task) => task.LeaderTerm !== undefined && ![...cluster.task.values()].some((other) =>
-  other.ServiceID === task.ServiceID && (other.LeaderTerm ?? 0) > (task.LeaderTerm ?? 0)
-  && cluster.node.get(other.NodeID)?.Status.State !== 'down');
+function leads(task) {
+  const service = cluster.service.get(task.ServiceID);
+  const term = task.LeaderTerm;
+  if (!service || !term) return false;
+  return !tasksOf(service).some((other) => (other.LeaderTerm ?? 0) > term
+    && cluster.node.get(other.NodeID)?.Status.State !== 'down');
+}
 
 /** @param {Api.Task} task */
 export function taskState(task) {

@@ -6,7 +6,7 @@ package struct TaskNote: Equatable, CustomStringConvertible {
     /// Nil if no program acts on it.
     let reason: TaskReason?
 
-    init(_ text: String, _ reason: TaskReason? = nil) {
+    package init(_ text: String, _ reason: TaskReason? = nil) {
         description = text
         self.reason = reason
     }
@@ -29,7 +29,7 @@ package struct TaskNote: Equatable, CustomStringConvertible {
 
 extension TaskStatus {
     /// Sets the error and its reason.
-    mutating func note(_ note: TaskNote?) {
+    package mutating func note(_ note: TaskNote?) {
         error = note?.description
         reason = note?.reason
     }

@@ -21,7 +21,7 @@ extension ServiceSpec {
 
     /// Whether a label of the container counts for its service.
     public static func isAdoptedLabel(_ key: String) -> Bool {
-        isConfiningLabel(key) || key == ServiceSleep.label || DiscoveryLabel.isOne(key)
+        isConfiningLabel(key) || key == ServiceSleep.label || DiscoveryLabel.isOne(key) || TaskChecks.isLabel(key)
     }
 
     /// Moves those labels from the container to the service, whose own values win.

@@ -1,7 +1,7 @@
+import ControlAPI
 import Discovery
 import HTTP
 import Model
-import Planning
 import Platform
 
 /// The catalog on its way to the nodes that keep a copy: whole, or what has changed. Each batch is encoded once for all of them.

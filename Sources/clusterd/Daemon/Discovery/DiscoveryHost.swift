@@ -1,3 +1,4 @@
+import ControlAPI
 import Discovery
 import HTTP
 import Manager

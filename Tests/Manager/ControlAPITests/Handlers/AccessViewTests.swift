@@ -5,6 +5,7 @@ import Platform
 import Store
 import Testing
 
+@testable import ControlAPI
 @testable import ManagerTestSupport
 @testable import Planning
 

@@ -4,8 +4,8 @@ import Store
 import TestSupport
 import Testing
 
+@testable import ControlAPI
 @testable import ManagerTestSupport
-@testable import Planning
 
 @Suite(.timeLimit(.minutes(15))) struct AnonymousConfirmationsTests {
     @Test(arguments: [true, false]) func waitNamesTheWorkersThatHaveNotConfirmed(confirmsLate: Bool) async throws {

@@ -200,7 +200,10 @@ struct ClusterCatalog: Sendable {
         let service = snapshot.read(Service.self, id, TaskRegistration.Origin.init)
         // The snapshot may have a change of the service that is not yet noted as dirty.
         var registration = registrations[id].flatMap { $0.service == service ? $0 : nil }
-        for task in tasks {
+        // The claim of one task may change the role of another.
+        let hasLeaderCheck = service?.labels[TaskChecks.leaderLabel] != nil
+        let leaderID = hasLeaderCheck ? snapshot.leader(ofService: id)?.id : nil
+        for task in hasLeaderCheck ? snapshot.tasks(ofService: id) : tasks {
             guard let health = TaskRegistration.Health(task), service?.serving?.serves(task) != false,
                 let nodeID = task.nodeID, let name = names.name(of: nodeID)
             else {
@@ -212,7 +215,7 @@ struct ClusterCatalog: Sendable {
                     like: task, service: service, node: snapshot.read(Node.self, nodeID, \.description))
                 if service != nil { registrations[id] = registration }
             }
-            list(registration?.instances(of: task, health, on: name) ?? [], of: task.id, &changes)
+            list(registration?.instances(of: task, health, on: name, isLeader: task.id == leaderID) ?? [], of: task.id, &changes)
         }
     }
 

@@ -104,11 +104,12 @@ struct TaskRegistration {
     /// The instances of a task that it fits.
     ///
     /// - Parameter node: the name of the task's node in the catalog.
-    func instances(of task: ClusterTask, _ health: Health, on node: String) -> [Instance] {
+    func instances(of task: ClusterTask, _ health: Health, on node: String, isLeader: Bool = false) -> [Instance] {
         let addresses = task.networkAddresses
         return zip(templates, targetPorts).map { template, targetPort in
             var service = template
             service.node = node
+            if task.spec.checks?.leader != nil { service.tags.append(isLeader ? "leader" : "follower") }
             service.id = template.id.isEmpty ? task.containerName : task.containerName + template.id
             service.taskID = task.id
             // An empty address is the node's.

@@ -1,3 +1,4 @@
+import ControlAPI
 import Model
 import Planning
 import Platform

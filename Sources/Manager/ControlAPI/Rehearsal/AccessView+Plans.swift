@@ -1,4 +1,5 @@
 package import Model
+package import Planning
 import Platform
 import Store
 
