@@ -46,6 +46,43 @@ struct TaskStateMachineTests {
         #expect(states == [.preparing, .starting, .running, .complete])
     }
 
+    private func startedWithChecks() throws -> TaskStateMachine {
+        var task = machine().task
+        task.spec.checks = try TaskChecks(labels: ["martlet.ready": "tcp:80", "martlet.leader": "tcp:81"])
+        var machine = TaskStateMachine(task, containerID: "c1")
+        _ = machine.handle(.assign(task))
+        _ = machine.handle(.prepared)
+        #expect(machine.handle(.started(pid: 7)) == [.report, .check])
+        return machine
+    }
+
+    @Test func taskStartsUntilItIsReadyAndIsNotStoppedWhenItIsBusy() throws {
+        var machine = try startedWithChecks()
+        #expect(machine.handle(.readiness(failure: "refused")) == [.report])
+        #expect(machine.status.state == .starting)
+        #expect(machine.handle(.readiness(failure: nil)) == [.report])
+        #expect(machine.status.state == .running && !machine.hasStoppedServing)
+        #expect(machine.handle(.readiness(failure: nil)) == [])
+        #expect(machine.handle(.readiness(failure: "busy")) == [.report])
+        #expect(machine.status.state == .running && machine.hasStoppedServing)
+    }
+
+    @Test func resultsOfChecksSurviveARestartOfTheDaemon() throws {
+        var machine = try startedWithChecks()
+        _ = machine.handle(.leaderCheck(claim: 0))
+        _ = machine.handle(.readiness(failure: nil))
+        let network = ContainerNetwork(namespacePath: nil, hosts: "", resolverConfiguration: "")
+        var record = ContainerRecord(
+            specification: ContainerSpecification(id: "c1", name: "web", image: "bb", network: network),
+            image: ContentDigest(of: []), arguments: [], stopSignal: 15, createdAt: now)
+        record.life.phase = .running(.init(startedAt: now))
+        var restored = TaskStateMachine(
+            restoring: machine.task, status: machine.status, container: record, containerID: "c1")
+        #expect(restored.resume(container: record, at: now) == [.check])
+        #expect(restored.status == machine.status)
+        #expect(restored.status.state == .running && restored.status.leaderClaim == 0)
+    }
+
     @Test func failedFirstStartIsReportedWithTheExit() {
         var machine = machine()
         for event in [.assign(machine.task), .prepared, .started(pid: 7, isChecked: true)] as [TaskStateMachine.Event] {

@@ -58,6 +58,7 @@ extension Story {
         Story("isolation", seconds: 35, needs: "docker", "haproxy"),
         Story("kept-logs", seconds: 25, needs: "docker", "haproxy", "python3"),
         Story("key-value", seconds: 75),
+        Story("leaders", seconds: 60, needs: "python3"),
         Story("leases", seconds: 25),
         Story("limits", seconds: 15, needs: "docker"),
         Story("logs", seconds: 25),

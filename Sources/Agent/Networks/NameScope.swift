@@ -90,7 +90,8 @@ enum NameScope {
                 }
             }
         }
-        let ambiguous = Set(owners.filter { $0.value.count > 1 }.keys.flatMap { [$0, "tasks.\($0)", "followers.\($0)"] })
+        let ambiguous = Set(
+            owners.filter { $0.value.count > 1 }.keys.flatMap { [$0, "tasks.\($0)", "followers.\($0)"] })
         guard !ambiguous.isEmpty else { return [] }
         return networks.flatMap { network in
             let endpoints = Dictionary(grouping: network.endpoints) { stacks[$0.serviceID] }

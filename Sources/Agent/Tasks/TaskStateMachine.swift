@@ -343,7 +343,8 @@ struct TaskStateMachine: Sendable, Equatable {
 
     /// Whether the task has ended, has been reported as unhealthy or not ready, or is being restarted.
     var hasStoppedServing: Bool {
-        status.state.isTerminal || status.isUnhealthy == true || status.failedReadiness != nil || restarts.count > 0 && status.state < .running
+        status.state.isTerminal || status.isUnhealthy == true || status.failedReadiness != nil
+            || restarts.count > 0 && status.state < .running
     }
 
     /// The next step, if nothing is under way.

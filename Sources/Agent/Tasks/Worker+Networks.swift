@@ -21,7 +21,8 @@ extension Worker {
     /// Stops the traffic to a task of this node that has ended, is unhealthy, or fails a check. The managers do the same, unless the node
     /// is cut off. A task that the node has restarted, or that passes its check, gets it again.
     func withdrawIfFailed(_ taskID: String) {
-        guard let machine = machines[taskID], machine.hasStoppedServing || machine.restarts.count > 0 || machine.task.spec.checks != nil,
+        guard let machine = machines[taskID],
+            machine.hasStoppedServing || machine.restarts.count > 0 || machine.task.spec.checks != nil,
             !isWithdrawalPending,
             networkState.networks.contains(where: { $0.endpoints.contains { $0.isInUse && $0.taskID == taskID } })
         else { return }
@@ -39,7 +40,8 @@ extension Worker {
     private func applyWithoutFailedTasks() async throws {
         var state = networkState
         for (network, content) in networkState.networks.enumerated() {
-            for (place, endpoint) in content.endpoints.enumerated() where endpoint.nodeID == nodeID && endpoint.isInUse {
+            for (place, endpoint) in content.endpoints.enumerated() where endpoint.nodeID == nodeID && endpoint.isInUse
+            {
                 guard let machine = machines[endpoint.taskID] else { continue }
                 let hasResigned = endpoint.role == .leader && machine.status.leaderClaim == nil
                 guard hasResigned || machine.hasStoppedServing else { continue }

@@ -20,7 +20,11 @@ extension NodeNetwork {
     func resetConnectionsToDeposedLeaders(in state: NetworkState, since previous: NetworkState?) {
         for network in state.networks {
             for leader in Self.deposedLeaders(on: network, since: previous) {
-                if network.isIngress { resetPublishedConnections(of: leader) } else { resetClients(of: leader, network) }
+                if network.isIngress {
+                    resetPublishedConnections(of: leader)
+                } else {
+                    resetClients(of: leader, network)
+                }
             }
         }
     }
@@ -31,7 +35,8 @@ extension NodeNetwork {
             resetting(in: Self.proxyID) { try SocketDiagSession().abort { $0.remoteAddress == address } }
         }
         guard let virtual = network.services.first(where: { $0.id == leader.serviceID })?.address else { return }
-        for id in sandboxes.keys.sorted() where sandboxes[id]?.legs.contains(where: { $0.networkID == network.id }) == true {
+        for id in sandboxes.keys.sorted()
+        where sandboxes[id]?.legs.contains(where: { $0.networkID == network.id }) == true {
             resetting(in: id) {
                 let tracked = try ConntrackSession()
                 let flows = try tracked.connections().filter {

@@ -43,7 +43,9 @@ struct MoveRestraint {
                 $0.taskName == name && now - ($0.startedAt ?? now) < Limits.rest
             }
             // Moving a leader would reset all connections to its service.
-            guard hasMoved != true, now - task.createdAt >= Limits.settling, !task.claimsLeadership else { return false }
+            guard hasMoved != true, now - task.createdAt >= Limits.settling, !task.claimsLeadership else {
+                return false
+            }
         }
         // Clients reach a port of the host by the node's address.
         guard !service.spec.isOneTimeCommand, task.hostPorts.isEmpty, !groups.keepsData(task, snapshot) else {

@@ -1,4 +1,5 @@
 public import Model
+import Planning
 package import Platform
 package import Store
 import Synchronization

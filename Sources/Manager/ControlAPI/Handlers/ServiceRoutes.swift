@@ -145,7 +145,9 @@ package struct ServiceRoutes: Sendable {
             guard let nodeID = task.nodeID else { return false }
             return snapshot.get(Node.self, nodeID)?.status.state != .down
         }
-        let running = tasks.filter { $0.status.state == .running && $0.desiredState == .running && $0.status.failedReadiness == nil && isUp($0) }.count
+        let running = tasks.filter {
+            $0.status.state == .running && $0.desiredState == .running && $0.status.failedReadiness == nil && isUp($0)
+        }.count
         let completed = completedCount(tasks, in: service)
         let wanted = tasks.filter { $0.desiredState <= .running && !$0.status.state.isTerminal }
         // During an update, a node has two tasks of a global service.

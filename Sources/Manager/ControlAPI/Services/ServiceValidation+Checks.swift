@@ -20,7 +20,8 @@ extension ServiceValidation {
         guard checks.leader != nil else { return nil }
         if spec.group != nil { return "cannot be set on a sidecar. Set it on the main service of the group" }
         if spec.isBlueGreen {
-            return "does not work with blue-green updates, because a task on standby may become the leader. Use rolling updates"
+            return
+                "does not work with blue-green updates, because a task on standby may become the leader. Use rolling updates"
         }
         return spec.isVirtual
             ? nil : "needs the endpoint mode vip, because clients cache the addresses that dnsrr returns"

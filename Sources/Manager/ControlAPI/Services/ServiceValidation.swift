@@ -146,7 +146,9 @@ package struct ServiceValidation: Sendable {
         }
         try Refusal.naming(.logDriver) { try checkLogs(task.logDriver) }
         if task.attachment != nil { throw unsupported("TaskTemplate.NetworkAttachmentSpec") }
-        if task.checks != nil { throw invalid("TaskTemplate.Checks cannot be set. Use the label \(TaskChecks.readinessLabel)") }
+        if task.checks != nil {
+            throw invalid("TaskTemplate.Checks cannot be set. Use the label \(TaskChecks.readinessLabel)")
+        }
         if let runtime = task.runtime, !runtime.isEmpty, runtime != "container" {
             throw unsupported("the task runtime '\(runtime)'")
         }

@@ -68,8 +68,8 @@ struct NetworkEndpoints: Sendable {
 
         /// The services that it may say no of.
         var serviceIDs: Set<String> {
- Set(split.keys).union(groups.accompanied).union(isServedElsewhere.keys).union(leaders.keys)
- }
+            Set(split.keys).union(groups.accompanied).union(isServedElsewhere.keys).union(leaders.keys)
+        }
 
         /// A task on a node that is down gets requests only if its host answers and no other task can take them. So does one that is
         /// to stop while its daemon is away, unless it has data that its successor may have taken from a copy.
@@ -106,7 +106,8 @@ struct NetworkEndpoints: Sendable {
 
         private func serves(_ task: ClusterTask, _ snapshot: Snapshot) -> Bool {
             // Tasks from before the service got its leader check serve until there is a leader.
-            if let leader = leaders[task.serviceID], leader.map({ $0 != task.id }) ?? (task.spec.checks?.leader != nil) {
+            if let leader = leaders[task.serviceID], leader.map({ $0 != task.id }) ?? (task.spec.checks?.leader != nil)
+            {
                 return false
             }
             return split[task.serviceID]?.serves(task) != false && !groups.isMissing(beside: task, in: snapshot)
@@ -232,7 +233,9 @@ struct NetworkEndpoints: Sendable {
         return members
     }
 
-    private static func endpoint(_ task: ClusterTask, on networkID: String, _ host: Host, _ serving: Serving, _ snapshot: Snapshot) -> Endpoint? {
+    private static func endpoint(
+        _ task: ClusterTask, on networkID: String, _ host: Host, _ serving: Serving, _ snapshot: Snapshot
+    ) -> Endpoint? {
         guard let attachment = task.networksAttachments?.first(where: { $0.network.id == networkID }),
             let address = attachment.prefixes.first?.address, let nodeID = task.nodeID, let tunnel = host.tunnel
         else { return nil }
@@ -257,6 +260,7 @@ struct NetworkEndpoints: Sendable {
 extension ClusterTask {
     /// Whether it is healthy and has been told to make way for a successor. The tasks of a stopped service are to be removed instead.
     var awaitsStop: Bool {
-        status.state == .running && desiredState == .shutdown && status.isUnhealthy != true && status.failedReadiness == nil
+        status.state == .running && desiredState == .shutdown && status.isUnhealthy != true
+            && status.failedReadiness == nil
     }
 }

@@ -23,7 +23,7 @@ extension ServiceSpec {
     package var canaries: Int? { labels?[UpdateLabel.canary].flatMap { Int($0) }.flatMap { $0 > 0 ? $0 : nil } }
 
     /// Whether all tasks of a new version start beside the former ones, and then get all requests at once.
-    var isBlueGreen: Bool { asksForBlueGreen && exclusiveVolume == nil }
+    package var isBlueGreen: Bool { asksForBlueGreen && exclusiveVolume == nil }
 
     /// Whether its label asks for that.
     package var asksForBlueGreen: Bool { labels?[UpdateLabel.strategy] == "blue-green" }

@@ -12,8 +12,8 @@ extension ClusterTask {
 
     /// The output of its failing health check; nil if none fails.
     package var healthTrouble: String? {
- status.failedCheck.map { "health check: \($0)" } ?? status.failedReadiness.map { "readiness check: \($0)" }
- }
+        status.failedCheck.map { "health check: \($0)" } ?? status.failedReadiness.map { "readiness check: \($0)" }
+    }
 
     /// Why it does not run, in the words of the manager or the agent; empty if it does.
     package var trouble: String {

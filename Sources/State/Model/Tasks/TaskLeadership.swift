@@ -31,7 +31,7 @@ extension ClusterTask {
     public static func leader(among tasks: [ClusterTask], status: (String) -> NodeStatus?) -> ClusterTask? {
         var best: (task: ClusterTask, rank: (Int, Int, String))?
         for task in tasks where task.hasValidClaim {
-            guard let node = task.nodeID.flatMap(status), !node.hasLeft, node.state != .down || node.isDownWithLiveHost
+            guard let node = task.nodeID.flatMap(status), node.state != .down || node.reason == .daemonSilent
             else { continue }
             let rank = (node.state == .down ? 0 : 1, task.leadership?.term ?? 0, task.id)
             if best.map({ $0.rank < rank }) ?? true { best = (task, rank) }

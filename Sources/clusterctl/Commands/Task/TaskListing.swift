@@ -35,7 +35,10 @@ enum TaskListing {
                         isTruncated ? PinnedImage(image).withoutManifest : image, node,
                         value.desiredState.rawValue.firstUppercased,
                         isUnknown
-                            ? "Unknown (node is down)" : state(of: value, in: services[value.serviceID], isLeader: leaders.contains(value.id), now: now),
+                            ? "Unknown (node is down)"
+                            : state(
+                                of: value, in: services[value.serviceID], isLeader: leaders.contains(value.id), now: now
+                            ),
                         isTruncated ? Terminal.truncated(why, to: 60) : why,
                         (value.status.portStatus?.ports ?? []).map(\.text).joined(separator: ", "),
                     ],

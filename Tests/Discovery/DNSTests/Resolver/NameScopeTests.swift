@@ -50,6 +50,20 @@ struct NameScopeTests {
         #expect(try resolve("web", task: "other", labels: labels, on: [network]) == ["10.0.1.2"])
     }
 
+    @Test func tasksWithRolesKeepTheirNamesAndFollowersHaveTheirOwn() throws {
+        let roles: [Endpoint.Role] = [.leader, .follower, .candidate]
+        let endpoints = try roles.enumerated().map { number, role in
+            var endpoint = try self.endpoint("r\(number)", of: "shop_db", "10.0.1.1\(number)", ready: role == .leader)
+            endpoint.role = role
+            return endpoint
+        }
+        let network = try NameTableTests.network(
+            "s", "inner", subnet: "10.0.1.0/24", endpoints: endpoints, services: [service("shop", "db", "10.0.1.2")])
+        #expect(try resolve("followers.db", on: [network]) == ["10.0.1.11"])
+        #expect(try resolve("tasks.db", on: [network])?.sorted() == ["10.0.1.10", "10.0.1.11"])
+        #expect(try resolve(endpoints[2].taskName, on: [network]) == ["10.0.1.12"])
+    }
+
     @Test func theOwnStackWinsOverAnotherStackOnAnEarlierNetwork() throws {
         let networks = [
             try NameTableTests.network(

@@ -215,7 +215,9 @@ struct ClusterCatalog: Sendable {
                     like: task, service: service, node: snapshot.read(Node.self, nodeID, \.description))
                 if service != nil { registrations[id] = registration }
             }
-            list(registration?.instances(of: task, health, on: name, isLeader: task.id == leaderID) ?? [], of: task.id, &changes)
+            list(
+                registration?.instances(of: task, health, on: name, isLeader: task.id == leaderID) ?? [], of: task.id,
+                &changes)
         }
     }
 

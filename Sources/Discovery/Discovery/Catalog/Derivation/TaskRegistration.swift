@@ -43,7 +43,8 @@ struct TaskRegistration {
             guard task.desiredState == .running, state >= .assigned, state <= .running,
                 task.serviceID != ClusterTask.noService
             else { return nil }
-            self = state != .running ? .starting : task.isServing ? .running : task.runsAsDesired ? .unready : .unhealthy
+            self =
+                state != .running ? .starting : task.isServing ? .running : task.runsAsDesired ? .unready : .unhealthy
         }
     }
 
@@ -89,7 +90,9 @@ struct TaskRegistration {
     /// Whether the catalog shows both states of a task alike. It compares all that this type reads of a task.
     static func looksSame(_ old: ClusterTask?, _ new: ClusterTask?) -> Bool {
         let health = old.flatMap { Health($0) }
-        guard health == new.flatMap({ Health($0) }), (old?.hasValidClaim == true) == (new?.hasValidClaim == true) else { return false }
+        guard health == new.flatMap({ Health($0) }), (old?.hasValidClaim == true) == (new?.hasValidClaim == true) else {
+            return false
+        }
         guard health != nil, let old, let new else { return true }
         return old.nodeID == new.nodeID && old.serviceID == new.serviceID && old.slot == new.slot
             && old.specVersion == new.specVersion && old.networksAttachments == new.networksAttachments

@@ -35,7 +35,8 @@ struct ServiceFindings {
         if service.isPaused { Self.cover(&memory, by: &update) }
         // It has the commands that help, so an update that it has paused does not cover it.
         if let start = firstStart(health, &time) { tasks = start }
-        return [tasks, leader(health), memory, update, run ?? skippedRuns, ports, image, separateDatabases].compactMap(\.self)
+        return [tasks, leader(health), memory, update, run ?? skippedRuns, ports, image, separateDatabases].compactMap(
+            \.self)
     }
 
     private static func cover(_ effect: inout Finding?, by cause: inout Finding?) {

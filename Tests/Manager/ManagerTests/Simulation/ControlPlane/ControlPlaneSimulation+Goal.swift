@@ -66,6 +66,7 @@ extension ControlPlaneSimulation {
         for task in tasks where TaskFactory.isDirty(task, in: service, snapshot) { return "\(task.id) was not updated" }
         for task in tasks where !service.serves(task) { return "\(task.id) gets no requests" }
         if UpdateState.isUnderWay(service.updateStatus?.state) { return "the update of \(service.id) does not end" }
+        if service.spec.hasLeaderCheck { return leaders.difference(of: service, running: tasks) }
         guard service.spec.group != nil else { return nil }
         let mains = Set(tasks.compactMap(\.mainTask?.id)).filter {
             snapshot.get(ClusterTask.self, $0)?.isServing == true

@@ -38,6 +38,7 @@ final class ControlPlaneSimulation: Transport, @unchecked Sendable {
     var backups: BackupWatch!
     var jobs: JobWatch!
     var groups: GroupWatch!
+    var leaders: LeaderWatch!
     /// How often each has happened.
     private(set) var milestones: [Milestone: Int] = [:]
     /// What the group has committed, applied once.
@@ -73,6 +74,7 @@ final class ControlPlaneSimulation: Transport, @unchecked Sendable {
         backups = BackupWatch(self)
         jobs = JobWatch(self)
         groups = GroupWatch(self)
+        leaders = LeaderWatch(self)
         watch = InvariantWatch(delay: .seconds(10)) { [unowned self] in fail($0) }
         for number in 1...3 as ClosedRange<UInt64> { managers.append(ManagerHost(self, number: number)) }
         let configuration = Configuration(
@@ -120,6 +122,7 @@ final class ControlPlaneSimulation: Transport, @unchecked Sendable {
             backups.check(before, after)
             jobs.check(before, after)
             groups.check(before, after)
+            leaders.check(before, after)
             StagedUpdateWatch(simulation: self).check(before, after)
             CapacityWatch(simulation: self).check(before, after)
         }

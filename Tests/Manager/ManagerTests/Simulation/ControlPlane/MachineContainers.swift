@@ -151,6 +151,7 @@ final class MachineContainers: TaskEngine, @unchecked Sendable {
         _ command: ExecSpecification, in id: String, timeout: Duration?, outputLimit: Int
     ) async throws -> ContainerEngine.CommandResult {
         try await work(200)
+        if command.arguments == ["handover"] { simulation.leaders.handOver(from: Self.task(of: try find(id).record)) }
         return ContainerEngine.CommandResult(exitCode: try find(id).record.isAlive ? 0 : 137, output: [])
     }
 
@@ -187,6 +188,12 @@ final class MachineContainers: TaskEngine, @unchecked Sendable {
     func hostConsumption() async -> Consumption? { nil }
     func answer(of id: String, to check: TaskRouting.Check, at address: String, within limit: Duration) async -> Int? {
         200
+    }
+    func attempt(_ check: TaskCheck, in id: String) async -> String? {
+        try? await work(50)
+        guard let record = containers[id]?.record, record.isAlive else { return "it is not running" }
+        let running = Set(simulation.containers.running.keys)
+        return simulation.leaders.passes(check, in: Self.task(of: record), running: running) ? nil : "refused"
     }
     func page(of id: String, port: UInt16, path: String) async throws -> [UInt8] { [] }
 }

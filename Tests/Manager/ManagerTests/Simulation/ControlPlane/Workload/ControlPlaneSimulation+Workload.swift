@@ -22,6 +22,10 @@ extension ControlPlaneSimulation {
         }
         try wait(atMost: .seconds(60)) { difference(withJobs: false) }
         if kinds.contains(.backups) { try setUpBackups() }
+        if kinds.contains(.leader) {
+            change(service(.elected), "an update with a handover") { $0.force() }
+            try wait(atMost: .seconds(60)) { milestones[.leaderHandedOver] == nil ? "no leader hands over" : nil }
+        }
         if kinds.contains(.priorities) {
             scale(.high, within: 2...2)
             try run(for: .seconds(1))
@@ -64,6 +68,7 @@ extension ControlPlaneSimulation {
         case .autoscaling: if random.below(3) == 0 { update(service(.scaled)) } else { try leapToNextMinute() }
         case .volumes: volumeCommand(among: [.database, .shards, .anonymous])
         case .backups: volumeCommand(among: [.shopDatabase, .shopFiles])
+        case .leader: leaderCommand()
         case nil: break
         }
     }
@@ -71,6 +76,18 @@ extension ControlPlaneSimulation {
     private func scale(_ name: WorkloadService, within range: ClosedRange<UInt64>) {
         let replicas = range.lowerBound + random.below(UInt64(range.count))
         change(service(name), "\(replicas) replicas") { if !$0.isGlobal { $0.mode = .replicated(replicas) } }
+    }
+
+    private func leaderCommand() {
+        guard let service = service(.elected) else { return }
+        switch random.below(6) {
+        case 0: update(service)
+        case 1: scale(.elected, within: 1...4)
+        default:
+            guard let task = pick(state.snapshot.tasks(ofService: service.id).filter(\.runsAsDesired)) else { return }
+            note("the election of \(task.id) is disturbed")
+            leaders.disturb(task.id)
+        }
     }
 
     private func jobCommand() {

@@ -7,7 +7,7 @@ import Raft
 
 /// What a simulated cluster runs besides the replicated and global services that all of them have.
 enum WorkloadKind: CaseIterable {
-    case jobs, scheduledJobs, group, canaries, blueGreen, priorities, autoscaling, volumes, backups
+    case jobs, scheduledJobs, group, canaries, blueGreen, priorities, autoscaling, volumes, backups, leader
 
     /// About half of the kinds: one that is always present hides what others show. An odd seed and the next one have all of them
     /// together.
@@ -28,6 +28,7 @@ enum WorkloadKind: CaseIterable {
         case .autoscaling: [.scaledBySchedule]
         case .volumes: [.taskReturnedToVolume]
         case .backups: [.volumeMoved, .backupComplete, .restoredInPlace, .drillPassed]
+        case .leader: [.leaderChosen, .leaderHandedOver]
         }
     }
 
@@ -59,6 +60,10 @@ enum WorkloadKind: CaseIterable {
         case .canaries:
             return [Self.spec(.canary, .steady, .replicated(3), [UpdateLabel.canary: "\(1 + random.below(2))"])]
         case .blueGreen: return [Self.spec(.blueGreen, .steady, .replicated(2), Self.blueGreenLabels)]
+        case .leader:
+            var spec = Self.spec(.elected, .steady, .replicated(3), LeaderWatch.labels)
+            spec.taskTemplate.networks = [NetworkAttachmentConfig(target: "app")]
+            return [spec]
         case .priorities:
             return [(WorkloadService.low, "20", UInt64(8)), (.high, "80", 0)].map { name, priority, replicas in
                 var spec = Self.spec(name, .steady, .replicated(replicas), [PlacementLabels.priority: priority])
@@ -138,6 +143,8 @@ enum WorkloadKind: CaseIterable {
 enum WorkloadService: String {
     case job, globalJob, skippingJob, replacingJob, main, sidecar, initTask, canary, blueGreen, low, high, scaled
     case database, shards
+    /// It has a readiness check, a leader check and a handover command.
+    case elected
     /// The service of a stack whose image declares a volume.
     case anonymous
     case shopDatabase = "shop_db"
@@ -158,6 +165,7 @@ enum Milestone: CaseIterable {
     case replicatedRunCompleted, globalRunCompleted, requestedRunCompleted
     case scheduledRunBegan, scheduledRunSkipped, scheduledRunReplaced
     case initTaskCompleted, sidecarStarted
+    case leaderChosen, leaderHandedOver
     case canariesPromoted, requestsMoved, taskDisplaced, scaledBySchedule, taskReturnedToVolume
     case volumeMoved, backupComplete, backupIncomplete, restoredInPlace, restoredElsewhere, drillPassed
 }
