@@ -21,11 +21,11 @@ extension Worker {
     /// Stops the traffic to a task of this node that has ended, is unhealthy, or fails a check. The managers do the same, unless the node
     /// is cut off. A task that the node has restarted, or that passes its check, gets it again.
     func withdrawIfFailed(_ taskID: String) {
-        guard let machine = machines[taskID],
-            machine.hasStoppedServing || machine.restarts.count > 0 || machine.task.spec.checks != nil,
-            !isWithdrawalPending,
-            networkState.networks.contains(where: { $0.endpoints.contains { $0.isInUse && $0.taskID == taskID } })
-        else { return }
+        guard let machine = machines[taskID], !isWithdrawalPending else { return }
+        let hasFailed =
+            (machine.hasStoppedServing || machine.restarts.count > 0)
+            && networkState.networks.contains { $0.endpoints.contains { $0.isReady && $0.taskID == taskID } }
+        guard hasFailed || machine.task.spec.checks != nil && machine.status.state >= .running else { return }
         isWithdrawalPending = true
         // Ends when the state is applied. Tasks that fail before it begins share it.
         Task {
@@ -52,6 +52,10 @@ extension Worker {
                     state.networks[network].endpoints[place].role = .unready
                 }
             }
+        }
+        for (place, port) in state.publishedPorts.enumerated()
+        where port.hostTaskID.flatMap({ machines[$0]?.status.failedReadiness }) != nil {
+            state.publishedPorts[place].hostTaskID = PublishedPort.noTask
         }
         try await networking.apply(state)
     }

@@ -73,7 +73,10 @@ export const rank = (tone) => WORST_FIRST.indexOf(tone);
 export const isAsleep = (service) =>
   service?.Sleep?.Phase === 'asleep' && service.Spec.Labels?.['martlet.stopped'] !== 'true';
 
-/** Whether the task has the newest claim to lead its service. @param {Api.Task} task */
+/**
+ * Whether the task has the newest claim to lead its service.
+ * @param {Api.Task} task
+ */
 function leads(task) {
   const service = cluster.service.get(task.ServiceID);
   const term = task.LeaderTerm;

@@ -1,5 +1,6 @@
 import Model
 import Platform
+import Raft
 import Store
 
 @testable import Dispatcher
