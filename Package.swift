@@ -246,8 +246,8 @@ let testTargets: [[Target]] = [
         tests(
             "UsersTests",
             of: [
-                "Users", "Logins", "ControlAPI", "Dispatcher", "Store", "Model", "HTTP", "Curl", "Platform",
-                "ManagerTestSupport",
+                "Manager", "Users", "Logins", "ControlAPI", "Dispatcher", "APIClient", "Store", "Model", "HTTP", "Curl",
+                "Platform", "ManagerTestSupport",
             ]),
         tests("LoginsTests", of: ["Logins", "APIClient", "Platform"]),
         tests(

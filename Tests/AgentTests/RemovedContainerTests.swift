@@ -25,6 +25,9 @@ private struct VanishingContainers: TaskEngine {
     func start(_ id: String, contents: [String: [UInt8]]) async throws -> Int32 {
         try await engine.start(id, contents: contents)
     }
+    func renewFile(_ contentID: String, of id: String, with content: [UInt8]) async throws {
+        try await engine.renewFile(contentID, of: id, with: content)
+    }
     func connectionsAreAccepted(by id: String) async { await engine.connectionsAreAccepted(by: id) }
     func openPorts(of id: String, withLoopback: Bool) async -> Set<UInt16> {
         await engine.openPorts(of: id, withLoopback: withLoopback)

@@ -100,6 +100,7 @@ extension Story {
         Story("scaling", seconds: 35),
         Story("sleep", seconds: 55, needs: "haproxy", "python3"),
         Story("slow-disk", seconds: 10, needs: "fsfreeze", "ss"),
+        Story("identity", seconds: 20, needs: "curl", "haproxy", "python3"),
         Story("secrets", seconds: 25, needs: "docker", "python3"),
         Story("service-volumes", seconds: 30, needs: "docker"),
         Story("setting-rights", seconds: 30, needs: "restic", "openssl"),

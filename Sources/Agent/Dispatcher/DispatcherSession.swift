@@ -247,6 +247,9 @@ public actor DispatcherSession {
             if session.level ?? 0 >= DispatchLevel.pathProbes {
                 group.addTask { try await self.reportPaths(connection, level: session.level ?? 0) }
             }
+            if session.level ?? 0 >= DispatchLevel.identities {
+                group.addTask { [worker] in try await worker.requestIdentityTokens(over: connection) }
+            }
             if features.contains(.usage) {
                 group.addTask { [worker, jitter] in
                     var meter = UsageMeter(worker, jitter: jitter)
@@ -316,6 +319,8 @@ public actor DispatcherSession {
         case .refused(let reason): throw RefusedRegistration(reason: reason)
         case .heartbeat(let nanoseconds): heartbeatPeriod = .nanoseconds(max(50_000_000, nanoseconds))
         case .files(let files): await worker.take(files)
+        case .identityTokens(let tokens): await worker.take(identityTokens: tokens)
+        case .renewIdentityTokens: await worker.renewIdentityTokens()
         case .assignments(let set):
             sequence = set.sequence
             await worker.apply(registeredNetworks.take().map(set.completed) ?? set)

@@ -96,7 +96,9 @@ enum NameScope {
                 part.endpoints = endpoints[stack] ?? []
                 return NetworkNames(
                     id: NameScope.stack(stack).id(on: network.id), name: network.name,
-                    entries: NetworkNames(part).entries.filter { ambiguous.contains($0.name) })
+                    entries: NetworkNames(part).entries.filter {
+                        ambiguous.contains(SlotNames.service(in: $0.name) ?? $0.name)
+                    })
             }
         }
     }

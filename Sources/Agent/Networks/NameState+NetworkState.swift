@@ -73,6 +73,7 @@ extension NetworkNames {
                 pointers.append(NamePointer(address: virtual, name: service.name))
             }
         }
+        for entry in network.slotEntries { add(entry.name, entry.addresses) }
         self.init(
             id: network.id, name: network.name, subnets: [network.subnet],
             entries: names.map { NameEntry(name: $0, addresses: addresses[$0] ?? []) }, pointers: pointers)

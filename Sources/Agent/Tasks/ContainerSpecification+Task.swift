@@ -53,6 +53,15 @@ extension ContainerSpecification {
             task.labels?[StackLabel.name].map { "stack \($0) \(task.volumeLimit?.team.description ?? "")" }
             ?? task.serviceID
         files = spec.files.map(ContainerFile.init)
+        // The service's own variables come last, and override these.
+        environment.insert(contentsOf: task.slotVariables, at: 0)
+        if task.spec.identityAudience != nil {
+            var token = ContainerFile(
+                contentID: TaskIdentity.label, name: "the identity token", path: TaskIdentity.path)
+            token.isRenewable = true
+            files.append(token)
+            environment.insert("\(TaskIdentity.variable)=\(TaskIdentity.path)", at: 0)
+        }
         if let resources = task.spec.resources?.limits {
             limits = ContainerLimits(
                 nanoCPUs: resources.nanoCPUs, memoryBytes: resources.memoryBytes, processes: resources.pids)

@@ -6,6 +6,8 @@ struct HeldFiles: Sendable {
     private var contents: [String: AssignedFile] = [:]
     /// Whether a manager has said all that the node needs, since the daemon began.
     private var isComplete = false
+    /// By task ID. The last token is kept after it expires, so that the node can restart its task without a manager.
+    var identityTokens: [String: String] = [:]
 
     mutating func take(_ files: [AssignedFile]) {
         for file in files { contents[file.id] = file }
@@ -24,12 +26,19 @@ struct HeldFiles: Sendable {
 
     func supply(of task: ClusterTask) -> TaskStateMachine.Supply {
         let absent = references(of: task).filter { contents[$0.id ?? ""] == nil }
-        guard let first = absent.first else { return .complete }
+        guard let first = absent.first else {
+            return task.spec.identityAudience == nil || identityTokens[task.id] != nil ? .complete : .awaited
+        }
         guard isComplete else { return .awaited }
         return .missing("\(first.secretID != nil ? "secret" : "config") not found: \(first.name ?? "")")
     }
 
-    func files(of task: ClusterTask) -> [AssignedFile] { references(of: task).compactMap { contents[$0.id ?? ""] } }
+    func files(of task: ClusterTask) -> [AssignedFile] {
+        let token = identityTokens[task.id].map {
+            AssignedFile(id: TaskIdentity.label, content: Base64Bytes(Array($0.utf8)))
+        }
+        return references(of: task).compactMap { contents[$0.id ?? ""] } + [token].compactMap(\.self)
+    }
 
     /// The login at the registry of the service's image.
     func login(of serviceID: String) -> RegistryCredentials? {

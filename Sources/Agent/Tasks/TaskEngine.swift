@@ -16,6 +16,8 @@ public protocol TaskEngine: Sendable {
     /// - Parameter contents: of its secrets and configs, by their IDs.
     /// - Returns: its first process.
     func start(_ id: String, contents: [String: [UInt8]]) async throws -> Int32
+    /// Replaces the data of a renewable file, if the container is running.
+    func renewFile(_ contentID: String, of id: String, with content: [UInt8]) async throws
     /// Waits, for a few seconds at most, until its programs have accepted the connections that the kernel keeps for them.
     func connectionsAreAccepted(by id: String) async
     /// The TCP ports on which it accepts connections from others, and if wanted also those on loopback addresses.

@@ -349,7 +349,9 @@ struct TaskStateMachine: Sendable, Equatable {
         switch supply {
         case .complete: return nil
         case .awaited:
-            return become(status.state, "waiting for a manager to send its secrets and configs", at: now)
+            let files =
+                task.spec.identityAudience == nil ? "secrets and configs" : "identity token, secrets and configs"
+            return become(status.state, "waiting for a manager to send its \(files)", at: now)
         case .missing(let what):
             return become(end, status.message ?? "", error: what, at: now) + step(at: now)
         }

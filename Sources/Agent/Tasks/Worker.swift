@@ -31,7 +31,10 @@ public actor Worker {
     /// Those that are on the cluster's networks, by ID.
     var joinedContainers: [String: OverlaySandbox] = [:]
     let connections = Gate(width: 1)
-    private var files = HeldFiles()
+    var files = HeldFiles()
+    var identities = IdentitySchedule()
+    /// Wakes the loop that requests identity tokens.
+    var identityChanges = Signal()
     var contact: ManagerContact
     var networkState = NetworkState()
     /// Revision of the network state that the node's kernel and names hold; nil if the last one could not be applied.
@@ -155,7 +158,7 @@ public actor Worker {
         for taskID in machines.keys.sorted() { handle(.unassign, of: taskID) }
     }
 
-    private func resupply() {
+    func resupply() {
         for (id, machine) in machines.sorted(by: { $0.key < $1.key }) {
             let supply = files.supply(of: machine.task)
             if supply != machine.supply { handle(.supplied(supply), of: id) }
@@ -169,6 +172,7 @@ public actor Worker {
             if task.status.state.isTerminal { return }
             machines[task.id] = TaskStateMachine(
                 task, containerID: task.containerID, supply: files.supply(of: task))
+            if task.spec.identityAudience != nil { identityChanges.wake() }
         }
         handle(.assign(task), of: task.id)
         persist(task.id)
@@ -333,6 +337,8 @@ public actor Worker {
         try await awaitOtherServers(of: task)
         try await checkFirstStart(of: task)
         let event = try await containers.start(task, files: files.files(of: task))
+        // A newer token may have arrived during the start.
+        await writeIdentityToken(of: task.id)
         await noteFirstStart(of: task.id)
         if task.spec.attachment == nil { watch(task.id) }
         return event
@@ -347,6 +353,7 @@ public actor Worker {
     private func forget(_ taskID: String) {
         machines[taskID] = nil
         unreported.forget(taskID)
+        files.identityTokens[taskID] = nil
         record { try store.remove(taskID) }
     }
 

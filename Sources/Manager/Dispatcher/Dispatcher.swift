@@ -39,6 +39,10 @@ package actor Dispatcher {
     package private(set) var brokenPaths = BrokenPaths()
     /// The paths that lose only large packets.
     package private(set) var narrowPaths = BrokenPaths()
+    var identitySigner: IdentitySigner?
+    /// Whether a node has requested an identity token before there was a signer. `identityDemand` is woken then.
+    package internal(set) var needsIdentitySigner = false
+    package nonisolated let identityDemand = Signal()
     /// When each machine has sent its last notice.
     var excluded: [ExcludedMachine: Duration] = [:]
     /// Images that each agent was told to keep, by session id.
@@ -268,6 +272,7 @@ package actor Dispatcher {
         case .present(let number): session.challenges.withLock { $0.note(answer: number) }
         // The reports below count only in the present session of their node.
         case _ where sessions[session.nodeID] !== session: break
+        case .identityRequest(let taskIDs): try await sendIdentityTokens(of: taskIDs, to: session)
         case .images(let report): images.apply(report, from: session.nodeID)
         case .volumes(let report): try await volumes.record(report, of: session.nodeID, isFirst: false)
         case .volumeActivity(let activity): volumes.note(activity, from: session.nodeID)

@@ -41,6 +41,7 @@ public struct ClusterRecovery: Sendable {
                 try transaction.noteReading(of: ClusterBackup.self, recovery.backupID, damage: damage)
             }
             try endReleasesWithData(in: &transaction)
+            try dropIdentityKeys(in: &transaction)
             if recovery != nil { try endLogins(in: &transaction) }
             if let recovery {
                 try recovery.forgetNodes(in: &transaction)
@@ -70,6 +71,14 @@ public struct ClusterRecovery: Sendable {
                 transaction.delete(ClusterBackup.self, backup.id)
             }
         }
+    }
+
+    /// A trial must not sign tokens that pass for those of the original cluster, and the keys may have been revoked since the backup.
+    /// The leader generates new ones.
+    private static func dropIdentityKeys(in transaction: inout Transaction) throws {
+        guard var issuer = transaction.snapshot.identityIssuer else { return }
+        issuer.keys = []
+        try transaction.put(issuer)
     }
 
     /// A login may have been ended since the backup, because its browser was lost.

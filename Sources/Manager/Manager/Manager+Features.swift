@@ -24,6 +24,7 @@ extension Manager {
         let monitoring = MonitoringFeature(term, sender: equipment.alertSender, timeline: equipment.timeline)
         return [
             UserFeature(desk: equipment.logins),
+            IdentityFeature(term),
             BackupFeature(
                 term, storage: equipment.backupStorage, drillNodes: equipment.drillNodes,
                 registries: equipment.registries),

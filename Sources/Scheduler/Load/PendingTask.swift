@@ -64,6 +64,7 @@ public struct PendingTask: Sendable, Equatable {
         dispatchLevel = task.spec.dispatchLevel
         if task.spec.hasNoNetwork { features.insert(.noNetwork) }
         if task.spec.hasSecretVariables { dispatchLevel = max(dispatchLevel, DispatchLevel.secretVariables) }
+        if task.spec.identityAudience != nil { dispatchLevel = max(dispatchLevel, DispatchLevel.identities) }
         if task.spec.requestsDevices { features.insert(.devices) }
         if let limit = task.volumeLimit { features.formUnion(limit.features(for: task.spec)) }
     }

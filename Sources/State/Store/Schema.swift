@@ -75,6 +75,7 @@ public struct Schema: Sendable {
         TableSchema(of: Config.self, wakes: .allAgents, level: 2),
         TableSchema(of: AccessToken.self, wakes: [], level: 4),
         TableSchema(of: User.self, wakes: [], level: CommandLevel.users),
+        TableSchema(of: IdentityIssuer.self, wakes: .allAgents, uniqueNames: false, level: CommandLevel.identities),
         TableSchema(of: LoginProvider.self, wakes: [], uniqueNames: false, level: CommandLevel.users),
         TableSchema(of: ClientCertificate.self, wakes: [], uniqueNames: false, level: CommandLevel.clientCertificates),
         TableSchema(

@@ -59,7 +59,7 @@ enum CommandTree {
         WatchKey.self, WatchPrefix.self, WatchService.self, WatchServices.self, WatchNodes.self, WatchChecks.self,
         ManagerList.self, ManagerAdd.self, ManagerRemove.self, ManagerTransfer.self, ManagerToken.self, ManagerCA.self,
         ManagerClientCertificate.self, ManagerBackup.self, ManagerRestore.self,
-        ManagerAutolock.self, ManagerUnlockKey.self, ManagerDataKey.self,
+        ManagerAutolock.self, ManagerUnlockKey.self, ManagerDataKey.self, ManagerIdentity.self,
         UserAdd.self, UserList.self, UserUpdate.self, UserRemove.self, UserProvider.self, UserLogin.self,
         UserLogout.self,
         UserCredential.self,

@@ -10,7 +10,7 @@ public final class PrivateKey: Sendable {
     // Never changed once made; libcrypto counts its references and guards what it caches.
     nonisolated(unsafe) let pointer: OpaquePointer
 
-    private init(owning pointer: OpaquePointer) { self.pointer = pointer }
+    init(owning pointer: OpaquePointer) { self.pointer = pointer }
 
     deinit { EVP_PKEY_free(pointer) }
 

@@ -5,10 +5,13 @@ import Platform
 /// A container's secrets and configs: files on a tmpfs of its own, which no disk and no swap sees, from its start to its end.
 /// All calls block.
 struct ContainerFiles: Sendable {
+    /// The versions of a renewable file that fit into the tmpfs. A process may keep replaced ones open.
+    private static let renewableVersions = 32
+
     /// Where the tmpfs is mounted.
     let path: String
 
-    /// The path of the file at that place.
+    /// The path of the file at that place, or of the directory of a renewable one.
     func source(of place: Int) -> String { "\(path)/\(place)" }
 
     /// Mounts the tmpfs and writes each file; what an earlier attempt left is replaced.
@@ -18,14 +21,23 @@ struct ContainerFiles: Sendable {
         try remove()
         try Files.createDirectories(path, mode: 0o700)
         do {
-            try mount(files.map { contents[$0.contentID]?.count ?? 0 })
+            try mount(
+                files.flatMap {
+                    repeatElement(
+                        contents[$0.contentID]?.count ?? 0, count: $0.isRenewable == true ? Self.renewableVersions : 1)
+                })
             if let users { try checked(chown(path, users.root, users.root), "chown", path) }
-            for (place, var file) in files.enumerated() {
+            for (place, file) in files.enumerated() {
                 guard let content = contents[file.contentID] else {
                     throw EngineError(.notFound, "the data of \(file.name) is not available on this node")
                 }
-                if let users { (file.userID, file.groupID) = (users.outside(file.userID), users.outside(file.groupID)) }
-                try write(content, file, to: source(of: place))
+                guard file.isRenewable == true else {
+                    try write(content, file, to: source(of: place), for: users)
+                    continue
+                }
+                try Files.createDirectories(source(of: place))
+                try checked(chmod(source(of: place), 0o755), "chmod", source(of: place))
+                try replace(file, at: place, with: content, for: users)
             }
         } catch {
             try? remove()
@@ -50,6 +62,22 @@ struct ContainerFiles: Sendable {
         try checked(symlink(source(of: specification.files.count), configuration), "symlink", configuration)
     }
 
+    /// Replaces the data of a renewable file. Readers see either all of the old data or all of the new.
+    func renew(_ contentID: String, of specification: ContainerSpecification, with content: [UInt8]) throws {
+        for (place, file) in specification.files.enumerated()
+        where file.isRenewable == true && file.contentID == contentID {
+            try replace(file, at: place, with: content, for: specification.users)
+        }
+    }
+
+    private func replace(_ file: ContainerFile, at place: Int, with content: [UInt8], for users: UserRange?) throws {
+        // Outside of the directory that the container sees.
+        let temporary = source(of: place) + ".new"
+        unlink(temporary)
+        try write(content, file, to: temporary, for: users)
+        try Files.rename(temporary, to: "\(source(of: place))/\(file.path?.split(byte: "/").last ?? "")")
+    }
+
     /// As large as it must be.
     private func mount(_ sizes: [Int]) throws {
         // Each file takes whole pages, which have up to 64 KiB on arm64.
@@ -58,10 +86,13 @@ struct ContainerFiles: Sendable {
         try Mounts.mountMemory(at: path, options: "mode=0700,size=\(pages * page),nr_inodes=\(sizes.count + 2)")
     }
 
-    private func write(_ content: [UInt8], _ file: ContainerFile, to path: String) throws {
+    private func write(_ content: [UInt8], _ file: ContainerFile, to path: String, for users: UserRange?) throws {
         let descriptor = try Files.open(path, O_WRONLY | O_CREAT | O_EXCL, mode: 0o600)
         try Files.write(descriptor.rawValue, content, path)
-        try checked(fchown(descriptor.rawValue, file.userID, file.groupID), "fchown", path)
+        let owner = (
+            user: users?.outside(file.userID) ?? file.userID, group: users?.outside(file.groupID) ?? file.groupID
+        )
+        try checked(fchown(descriptor.rawValue, owner.user, owner.group), "fchown", path)
         try checked(fchmod(descriptor.rawValue, mode_t(file.mode)), "fchmod", path)
     }
 
@@ -71,7 +102,7 @@ struct ContainerFiles: Sendable {
         guard Files.exists(path) else { return }
         for name in (try? Files.list(path)) ?? [] {
             truncate("\(path)/\(name)", 0)
-            unlink("\(path)/\(name)")
+            try? Files.remove("\(path)/\(name)")
         }
         try Mounts.detach(path)
         if rmdir(path) != 0, errno != ENOENT { throw SystemError.last("rmdir", path) }

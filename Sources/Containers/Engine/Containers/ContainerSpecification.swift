@@ -148,6 +148,8 @@ public struct ContainerFile: Codable, Sendable, Equatable {
     public var mayExecute: Bool
     /// The variable of the container's processes that has the data as its value.
     public var variable: String?
+    /// True if its data can be replaced while the container runs. The container then mounts its whole directory, which has only this file.
+    public var isRenewable: Bool?
 
     public init(
         contentID: String, name: String, path: String?, userID: UInt32 = 0, groupID: UInt32 = 0, mode: UInt32 = 0o444,

@@ -48,7 +48,8 @@ extension RuntimeConfigurationBuilder {
         return specification.files.enumerated().compactMap { place, file in
             guard let path = file.path else { return nil }
             let options = ["bind", "rprivate", "ro", "nosuid", "nodev"] + (file.mayExecute ? [] : ["noexec"])
-            return .init(destination: path, type: "bind", source: files.source(of: place), options: options)
+            let destination = file.isRenewable == true ? Files.parent(of: path) : path
+            return .init(destination: destination, type: "bind", source: files.source(of: place), options: options)
         }
     }
 

@@ -39,6 +39,10 @@ extension ServiceSpec: ManagerFeatureUser {
         ManagerFeature.used(of: [
             (placementNeedsNewManagers, CommandLevel.workloads, "these constraints, labels or resources"),
             (isJob, CommandLevel.jobs, "jobs"),
+            (
+                [labels, taskTemplate.containerSpec?.labels].contains { $0?[TaskIdentity.label] != nil },
+                CommandLevel.identities, "the label \(TaskIdentity.label)"
+            ),
             (loadCommand != nil, CommandLevel.dumpLoads, "the label \(BackupLabel.load)"),
             (labels?[ServiceSleep.label] != nil, CommandLevel.sleep, "stacks that sleep"),
             (isStopped || isOneTimeCommand, CommandLevel.releases, "stopped services and one-time commands"),

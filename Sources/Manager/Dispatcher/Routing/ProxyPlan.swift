@@ -20,7 +20,7 @@ package struct ProxyPlan: Sendable {
     let leaving: [String: Duration]
     /// The messages for a proxy that has the table of this revision. Nearly all proxies need the same.
     private var step: (from: UInt64, changes: [ProxyChanges])?
-    /// The change stamps of the certificates and the settings.
+    /// The change stamps of the certificates, the settings and the issuer of identities.
     private(set) var stamps: [UInt64] = []
     private var middlewares = SharedMiddlewares()
     private var logins = RouteLogins()
@@ -41,7 +41,10 @@ package struct ProxyPlan: Sendable {
             // Most steps of a task change no route, and the table may have thousands.
             if let new = services[service.id], new !== old, old.map(new.servesSame) != true { isChanged = true }
         }
-        stamps = [snapshot.stamp(of: SiteCertificate.self), snapshot.stamp(of: ProxyConfiguration.self)]
+        stamps = [
+            snapshot.stamp(of: SiteCertificate.self), snapshot.stamp(of: ProxyConfiguration.self),
+            snapshot.stamp(of: IdentityIssuer.self),
+        ]
         if let former, !isChanged, former.services.count == services.count, former.stamps == stamps {
             (table, wantedHosts, ownCertificates, step) = (
                 former.table, former.wantedHosts, former.ownCertificates, former.step
@@ -134,6 +137,7 @@ package struct ProxyPlan: Sendable {
         guard let dashboard = ProxyRoute(ofDashboard: snapshot.proxySettings) else { return }
         table.routes = table.routes.filter { $0.value.route.host != dashboard.route.host }
         table.routes[dashboard.route.id] = dashboard
+        if snapshot.identityIssuer != nil { table.routes[dashboard.forIdentity.route.id] = dashboard.forIdentity }
         if snapshot.read(ProxyConfiguration.self, ProxyConfiguration.onlyID, \.takesWebhooks) == true {
             table.routes[dashboard.forWebhooks.route.id] = dashboard.forWebhooks
         }

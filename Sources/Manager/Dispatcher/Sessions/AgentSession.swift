@@ -14,6 +14,8 @@ final class AgentSession: Sendable {
     /// Wakes its delivery.
     let signal = Signal()
     let challenges = Mutex(Challenges())
+    /// Whether the agent has requested identity tokens.
+    let usesIdentities = Mutex(false)
 
     init(nodeID: String, arrival: UInt64, level: Int = 0, connection: any DispatchConnection) {
         self.nodeID = nodeID

@@ -42,7 +42,8 @@ struct IDToken {
         return claims
     }
 
-    private static func signedContent(of token: String, keys: JSONValue) throws(OpenIDError) -> JSONValue {
+    /// The claims of a token that one of the keys has signed.
+    static func signedContent(of token: String, keys: JSONValue) throws(OpenIDError) -> JSONValue {
         let texts = token.utf8.count > Limits.bytes ? [] : token.split(byte: ".", omittingEmptySubsequences: false)
         let parts = texts.compactMap { Base64URL.bytes(String($0)) }
         guard texts.count == 3, parts.count == 3, let header = try? JSON.decode(JSONValue.self, from: parts[0]),

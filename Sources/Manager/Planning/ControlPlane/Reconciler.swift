@@ -67,6 +67,7 @@ package struct Reconciler {
             planTasks(of: id, &draft)
         }
         Rebalancer.plan(&draft)
+        if draft.keepsHostnames { SlotLists.plan(&draft) }
         if plansRoutes { planRoutes(of: Set(serviceIDs).union(draft.snapshot.newTasks.map(\.serviceID)), &draft) }
         let waiting = triesAll || scope.isWide ? nil : serviceIDs
         allocator.planTasks(&draft, of: waiting)

@@ -36,6 +36,7 @@ extension ServiceSpec {
     package var effectiveTaskSpec: TaskSpec {
         var spec = taskTemplate
         spec.networks = attachedNetworks.isEmpty ? nil : attachedNetworks
+        spec.adoptIdentity(from: labels)
         if !Isolation(labels: labels).isEmpty {
             var options = spec.containerSpec?.hostOptions ?? HostOptions()
             options.apply(isolation)

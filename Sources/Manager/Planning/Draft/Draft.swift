@@ -20,7 +20,7 @@ package struct Draft {
     var labelsLogs = true
     /// Whether all managers know `LearnedUsage`.
     var learnsNeeds = true
-    /// Whether all managers know `SlotHostname`.
+    /// Whether all managers know `SlotHostname` and `ClusterTask.slots`.
     var keepsHostnames = true
     var folders = FolderSurvey.Mode.asking
     private let identifiers: any IdentifierSource

@@ -54,6 +54,8 @@ public enum DispatchLevel {
     public static let certificateProbes = 3
     /// An agent answers `probe`.
     public static let nodeProbes = 3
+    /// An agent gives tasks identity tokens. A manager takes `identityRequest`.
+    public static let identities = 3
     /// A manager takes `nodesLosingLargePackets`.
     public static let largeProbes = 3
     /// An agent understands `PublishedPort.keepsClientAddress` and `PublishedPort.isSpread`.

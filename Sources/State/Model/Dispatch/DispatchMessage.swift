@@ -36,6 +36,8 @@ public enum AgentMessage: Codable, Sendable, Equatable {
     case leaseRequest(nanoseconds: Int64)
     /// For managers that reach `DispatchLevel.floatingAddress`.
     case floatingAddress(FloatingReport)
+    /// Requests the identity tokens of tasks of this node. For managers that reach `DispatchLevel.identities`.
+    case identityRequest(taskIDs: [String])
     /// The IDs of the nodes that do not answer this node's probes, after a change. For managers that reach `DispatchLevel.pathProbes`.
     case silentNodes([String])
     /// The IDs of the nodes that answer small probes but no large ones, after a change. For managers that reach `DispatchLevel.largeProbes`.
@@ -84,6 +86,10 @@ public enum ManagerMessage: Codable, Sendable, Equatable {
     case sites(SiteMap)
     /// For agents that reach `DispatchLevel.floatingAddress`.
     case floatingAddress(FloatingOrder)
+    /// The response to `identityRequest`, by task ID. Only agents that have sent one get it, and the next.
+    case identityTokens([String: String])
+    /// The issuer or its signing key has changed, so the agent has to request all tokens again.
+    case renewIdentityTokens
     /// The agent is to keep an idle dispatch channel to each of these managers but the leader. A manager that begins to lead sends
     /// `managers` on it. For agents that reach `DispatchLevel.standbyChannels`.
     case standBy([ManagerEndpoint])

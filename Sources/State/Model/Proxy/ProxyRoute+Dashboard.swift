@@ -11,6 +11,11 @@ extension ProxyRoute {
     /// The header that the proxy sets for that route. Its requests must reach nothing else, whatever their path is.
     public static let webhookField = "X-Martlet-Webhook"
 
+    /// The path below which the dashboard's host serves `IdentityDocuments`, to any address.
+    public static let identityPath = "/identity"
+    /// The header that the proxy sets for that route. Its requests must reach nothing else either.
+    public static let identityField = "X-Martlet-Identity"
+
     /// The path below which the managers log visitors in and out, on each host that has a route with a login.
     public static let loginPath = "/.martlet"
     /// The header that the proxy sets for that route. Its requests must reach nothing else either.
@@ -39,10 +44,15 @@ extension ProxyRoute {
     }
 
     /// The route for webhooks beside that of the dashboard.
-    public var forWebhooks: ProxyRoute {
+    public var forWebhooks: ProxyRoute { opening(Self.webhookPath, markedBy: Self.webhookField) }
+
+    /// The route for `IdentityDocuments` beside that of the dashboard.
+    public var forIdentity: ProxyRoute { opening(Self.identityPath, markedBy: Self.identityField) }
+
+    private func opening(_ path: String, markedBy field: String) -> ProxyRoute {
         var entry = self
-        entry.route = WebRoute(host: route.host, path: Self.webhookPath, port: Self.dashboardPort)
-        entry.route.options.requestHeaders = [.init(Self.webhookField, "1")]
+        entry.route = WebRoute(host: route.host, path: path, port: Self.dashboardPort)
+        entry.route.options.requestHeaders = [.init(field, "1")]
         return entry
     }
 

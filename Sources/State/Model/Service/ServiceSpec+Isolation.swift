@@ -20,7 +20,9 @@ extension ServiceSpec {
     }
 
     /// Whether a label of the container counts for its service.
-    public static func isAdoptedLabel(_ key: String) -> Bool { isConfiningLabel(key) || key == ServiceSleep.label }
+    public static func isAdoptedLabel(_ key: String) -> Bool {
+        isConfiningLabel(key) || key == ServiceSleep.label || key == TaskIdentity.label
+    }
 
     /// Moves those labels from the container to the service, whose own values win.
     public mutating func adoptLabels() {

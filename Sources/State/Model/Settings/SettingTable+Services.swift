@@ -16,6 +16,8 @@ extension SettingTable {
         "martlet.backup.command martlet.backup.check martlet.backup.load": .init(.runsCommand),
         // It names the variables that a run may be given.
         "martlet.job.parameters": .init(.runsCommand),
+        // It gives the containers a credential. The tokens of a preview have another subject.
+        "martlet.identity": .init(.runsCommand),
         // The node requests this page from the containers.
         "martlet.scale.metric": .init(.runsCommand, preview: .drop),
         // Prometheus requests this page from the containers.

@@ -14,6 +14,7 @@ extension ClusterTask {
         public var serviceID: String
         public var serviceName: String
         public var slot: Int?
+        public var slots: [Int]?
         public var nodeID: String?
         public var status: TaskStatus
         public var desiredState: TaskState
@@ -52,6 +53,7 @@ extension ClusterTask {
             case serviceID = "ServiceID"
             case serviceName = "ServiceName"
             case slot = "Slot"
+            case slots = "Slots"
             case nodeID = "NodeID"
             case status = "Status"
             case desiredState = "DesiredState"

@@ -57,6 +57,11 @@ public struct ClusterTask: ClusterObject {
         get { storage.fields.slot }
         set { ownStorage().fields.slot = newValue }
     }
+    /// The slots that its service had when it was created, sorted. See `SlotNames`. An extra field.
+    @inlinable public var slots: [Int]? {
+        get { storage.fields.slots }
+        set { ownStorage().fields.slots = newValue }
+    }
     @inlinable public var nodeID: String? {
         get { storage.fields.nodeID }
         set { ownStorage().fields.nodeID = newValue }

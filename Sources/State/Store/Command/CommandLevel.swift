@@ -113,6 +113,8 @@ public enum CommandLevel {
     public static let stackBasis = 16
     /// `RejoinGrant`.
     public static let rejoinGrants = 16
+    /// `IdentityIssuer`, and the label that gives tasks identity tokens.
+    public static let identities = 16
     /// `DumpLoad`.
     public static let dumpLoads = 16
     /// `LearnedUsage`, and automatic moves that follow the update order.

@@ -2,9 +2,10 @@ import Dashboard
 import HTTP
 import Model
 import Platform
+import Store
 
 /// The dashboard for users and tokens: at `/dashboard/` of the API (`--dashboard`), and under its own host name behind the proxies.
-/// The proxies also bring webhooks, the logins of routes, and calls of the API on that host name here.
+/// The proxies also bring webhooks, requests for the keys of identity tokens, the logins of routes, and calls of the API on that host name here.
 struct TeamDashboard: Sendable {
     private static let root = "/dashboard/"
 
@@ -29,7 +30,10 @@ struct TeamDashboard: Sendable {
 
     /// Answers a request that a proxy has passed on. The proxy names the visitor's address.
     func respond(behindProxy given: HTTPRequest) async throws -> HTTPResponse {
-        // A visitor can add the header of another route, and cannot take that of this route away. Both handlers are open to all.
+        // A visitor can add the header of another route, and cannot take that of this route away. These handlers are open to all.
+        if given.headers[ProxyRoute.identityField] != nil {
+            return await Self.withPlainErrors { try identityDocument(for: given) }
+        }
         if given.headers[ProxyRoute.webhookField] != nil {
             return await Self.withPlainErrors { try await webhook(given) }
         }
@@ -44,6 +48,21 @@ struct TeamDashboard: Sendable {
         request.peer.entrance = .secured(nil)
         request.restoreBodyFromHeader()
         return try await GitLogin.respond(to: request, by: gate)
+    }
+
+    /// Responds from this manager's own state, so that tokens can be verified while the managers have no majority.
+    private func identityDocument(for request: HTTPRequest) throws -> HTTPResponse {
+        guard let documents = gate.tokens()?.state()?.identityDocuments, !documents.keys.isEmpty else {
+            throw HTTPError(.serviceUnavailable, "this manager has no identity keys yet. Try again")
+        }
+        var response: HTTPResponse
+        switch request.path {
+        case ProxyRoute.identityPath + IdentityDocuments.discoveryPath: response = try .json(documents.discovery)
+        case ProxyRoute.identityPath + IdentityDocuments.keySetPath: response = try .json(documents.keySet)
+        default: throw HTTPError(.notFound, "page not found")
+        }
+        response.headers["Cache-Control"] = "public, max-age=300"
+        return response
     }
 
     /// Whether it comes from `clusterctl` or git. No page may call the API like this, because a browser may remember git's password.

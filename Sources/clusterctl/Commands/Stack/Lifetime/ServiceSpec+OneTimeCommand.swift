@@ -4,8 +4,8 @@ import Model
 import Platform
 
 extension ServiceSpec {
-    /// Labels of Martlet that a one-time command keeps besides the confining ones: they say where its data is.
-    private static let keptLabels = ["martlet.stack.", "martlet.placement.lost-node"]
+    /// Labels of Martlet that a one-time command keeps besides the confining ones: they say where its data is, and who it is.
+    private static let keptLabels = ["martlet.stack.", "martlet.placement.lost-node", TaskIdentity.label]
 
     /// The spec of a service that runs one held task with these settings, and that no request reaches.
     func forOneTimeCommand(suffix: String) throws(Failure) -> ServiceSpec {

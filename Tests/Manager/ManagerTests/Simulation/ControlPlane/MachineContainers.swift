@@ -118,6 +118,8 @@ final class MachineContainers: TaskEngine, @unchecked Sendable {
         return record
     }
 
+    func renewFile(_ contentID: String, of id: String, with content: [UInt8]) async throws { _ = try find(id) }
+
     func start(_ id: String, contents: [String: [UInt8]]) async throws -> Int32 {
         try await work(200)
         var container = try find(id)
