@@ -37,6 +37,7 @@ extension ServiceSpec {
         var spec = taskTemplate
         spec.checks = try? TaskChecks(labels: labels)
         spec.networks = attachedNetworks.isEmpty ? nil : attachedNetworks
+        spec.adoptIdentity(from: labels)
         if !Isolation(labels: labels).isEmpty {
             var options = spec.containerSpec?.hostOptions ?? HostOptions()
             options.apply(isolation)

@@ -18,6 +18,8 @@ extension SettingTable {
         "martlet.job.parameters": .init(.runsCommand),
         // The node runs these checks and the handover in the containers.
         "martlet.ready martlet.ready.* martlet.leader martlet.leader.*": .init(.runsCommand),
+        // It gives the containers a credential. The tokens of a preview have another subject.
+        "martlet.identity": .init(.runsCommand),
         // The node requests this page from the containers.
         "martlet.scale.metric": .init(.runsCommand, preview: .drop),
         // Prometheus requests this page from the containers.
