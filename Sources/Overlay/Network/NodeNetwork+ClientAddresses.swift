@@ -18,7 +18,9 @@ extension NodeNetwork {
         if let ingress = state.ingressWithClientAddresses, let gateway {
             wanted = ClientAddressSetup(
                 networkID: ingress.id,
-                router: router == nil ? nil : .init(gateway: gateway.address.network, mtu: mtu(of: ingress)))
+                router: router.map {
+                    .init(address: $0.address.address, gateway: gateway.address.network, mtu: mtu(of: ingress))
+                })
         }
         let isKnown = wanted == clientAddresses
         guard !isKnown || isRepair else { return report }
@@ -43,9 +45,10 @@ extension NodeNetwork {
         if let ingress = state.ingressWithClientAddresses, let gateway, let address = gatewayAddresses[taskID],
             let leg = attached.legs.first(where: { $0.networkID == ingress.id })
         {
+            if hasZones == nil { hasZones = try? sandbox(taskID).supports(ClientAddressRules.Server.probe) }
             wanted = .init(
-                address: leg.address.address, gatewayAddress: address,
-                subnets: attached.legs.map(\.address.network) + [gateway.address.network])
+                address: leg.address, gatewayAddress: address,
+                subnets: attached.legs.map(\.address.network) + [gateway.address.network], hasZones: hasZones == true)
         }
         guard wanted != attached.clientAddresses || isRepair && wanted != nil else { return false }
         let changed = try ensureClientAddresses(wanted?.filterTable, in: taskID)

@@ -23,6 +23,8 @@ public actor NodeNetwork {
     var gatewayAddresses: [String: IPv4Address] = [:]
     /// Whether the kernel's rules can look for a packet's socket; nil until a sandbox needs that.
     var matchesSockets: Bool?
+    /// Whether the kernel has conntrack zones; nil until a sandbox needs them.
+    var hasZones: Bool?
     var gateway: GatewayBridge?
     var gatewayAllocator: AddressAllocator?
     var hostRules: HostRules?

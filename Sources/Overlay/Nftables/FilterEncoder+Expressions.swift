@@ -2,6 +2,9 @@ import CLinux
 import Platform
 
 extension FilterEncoder {
+    /// NF_NAT_RANGE_PROTO_RANDOM_FULLY of <linux/netfilter/nf_nat.h>.
+    private static let fullyRandom: UInt32 = 1 << 4
+
     /// Writes one expression as a list element: its name, then its attributes. `set` is the id of the anonymous map that
     /// was made for a `pickAddress`.
     static func write(
@@ -20,7 +23,7 @@ extension FilterEncoder {
         case .setSegmentSize: "exthdr"
         case .meta: "meta"
         case .socketIsTransparent: "socket"
-        case .conntrack, .tuple: "ct"
+        case .conntrack, .tuple, .setRequestZone: "ct"
         case .destinationAddressType, .reversePath: "fib"
         case .bitwiseAnd: "bitwise"
         case .compare, .bound: "cmp"
@@ -80,6 +83,10 @@ extension FilterEncoder {
         case .conntrack(let key, let register):
             number(NFTA_CT_DREG, register)
             number(NFTA_CT_KEY, key.rawValue)
+        case .setRequestZone(let register):
+            number(NFTA_CT_SREG, register)
+            number(NFTA_CT_KEY, NFT_CT_ZONE.rawValue)
+            writer.value(NFTA_CT_DIRECTION, UInt8(0))
         case .tuple(let key, let isOfReply, let register):
             number(NFTA_CT_DREG, register)
             number(NFTA_CT_KEY, Self.key(key, family).rawValue)
@@ -127,8 +134,9 @@ extension FilterEncoder {
             number(NFTA_NG_OFFSET, 0)
         case .destinationTranslation(let address, let port):
             translation(&writer, NFT_NAT_DNAT.rawValue, family, address: address, port: port)
-        case .sourceTranslation(let address):
+        case .sourceTranslation(let address, let hasRandomPort):
             translation(&writer, NFT_NAT_SNAT.rawValue, family, address: address, port: nil)
+            if hasRandomPort { number(NFTA_NAT_FLAGS, Self.fullyRandom) }
         case .reject(let kind): rejection(&writer, kind, family)
         case .masquerade, .notrack, .counter: break
         }

@@ -47,6 +47,8 @@ enum FilterExpression: Sendable, Hashable {
     case setSegmentSize(from: UInt32)
     case meta(MetaKey, into: UInt32)
     case conntrack(ConntrackKey, into: UInt32)
+    /// Sets the conntrack zone in which a request is looked up. Replies stay in the default zone.
+    case setRequestZone(from: UInt32)
     /// The tuple of replies has the addresses after translation.
     case tuple(TupleKey, ofReply: Bool, into: UInt32)
     /// The type of the destination address (RTN_LOCAL, ...) by the routing table.
@@ -72,7 +74,8 @@ enum FilterExpression: Sendable, Hashable {
     /// Replaces a chosen number by the address with that index.
     case pickAddress([IPv4Address], register: UInt32)
     case destinationTranslation(address: UInt32, port: UInt32?)
-    case sourceTranslation(address: UInt32)
+    /// Keeps the source port if it is free, unless `hasRandomPort` is set.
+    case sourceTranslation(address: UInt32, hasRandomPort: Bool = false)
     case masquerade
     case reject(Rejection)
     case notrack
@@ -218,8 +221,8 @@ extension [FilterExpression] {
         ]
     }
 
-    static func translateSource(to address: IPv4Address) -> Self {
-        [.immediate(register: 1, address.bytes), .sourceTranslation(address: 1)]
+    static func translateSource(to address: IPv4Address, hasRandomPort: Bool = false) -> Self {
+        [.immediate(register: 1, address.bytes), .sourceTranslation(address: 1, hasRandomPort: hasRandomPort)]
     }
 
     static func hostOrder(_ number: UInt32) -> [UInt8] {

@@ -1,3 +1,4 @@
+import Glibc
 import Model
 import Platform
 import TestSupport
@@ -9,6 +10,8 @@ import Testing
 @Suite(.enabled(if: Probe.canCreateNetworkNamespaces), .timeLimit(.minutes(15)))
 struct ClientAddressTests {
     private static let router = "10.255.1.2"
+    private static let reload =
+        #"saved=$(nft list ruleset) && nft flush ruleset && echo "$saved" | nft -f - 2>&1 && echo loaded"#
 
     /// Applies a state in which only `web1` on the first host is ready, unless the connections are spread.
     private func apply(
@@ -82,6 +85,51 @@ struct ClientAddressTests {
         }
     }
 
+    /// The second and the third client have the same conntrack zone.
+    @Test(arguments: [TransportProtocol.udp, .tcp])
+    func aClientIsNotTakenForAnEarlierOneThatTheRouterHasForgotten(_ transport: TransportProtocol) async throws {
+        try await TwoHosts.with { bed in
+            let server = try TestServer("web1", in: bed.sandbox("web1"))
+            defer { server.stop() }
+            let router = bed.second.configuration.sandboxNamespace(IngressRules.sandboxID)
+            let clients = [IPv4Address(203, 0, 113, 7), IPv4Address(198, 51, 100, 5), IPv4Address(198, 18, 100, 5)]
+            for client in clients {
+                _ = try TestNetwork.output(
+                    of: ["ip", "address", "add", "\(client)/32", "dev", "lo"], in: bed.first.namespace)
+                _ = try TestNetwork.output(
+                    of: ["ip", "route", "add", "\(client)/32", "via", "\(bed.first.address)"], in: bed.second.namespace)
+            }
+            func visit(from client: IPv4Address, port: UInt16, milliseconds: Int = 60_000) throws -> String {
+                for namespace in [bed.first.namespace, bed.second.namespace, router] {
+                    try namespace.run {
+                        let tracked = try ConntrackSession()
+                        try tracked.remove(try tracked.connections())
+                    }
+                }
+                return try TestClient.ask(
+                    bed.second.address, TwoHosts.published, by: transport, from: client, port, in: bed.first.namespace,
+                    milliseconds: milliseconds)
+            }
+            try await apply(2, bed, keepsAddresses: [false, false])
+            #expect(try visit(from: clients[0], port: 2001) == "web1 \(Self.router)")
+            try await apply(3, bed)
+            if Probe.program("nft") != nil {
+                #expect(try TestNetwork.output(of: ["sh", "-c", Self.reload], in: bed.sandbox("web1")) == "loaded\n")
+            }
+            for client in clients { #expect(try visit(from: client, port: 2001) == "web1 \(client)") }
+
+            // Without random ports, the next client meets the entry of the previous one.
+            let keeping = FilterTable.Rule(
+                .output(not: Sandbox.gatewayInterface) + .translateSource(to: try #require(IPv4Address(Self.router))))
+            let table = FilterTable(name: "ports", chains: [.init("keep", .nat, .postrouting, priority: 0, [keeping])])
+            try router.run { try PacketFilter().replace(table) }
+            #expect(try visit(from: clients[1], port: 999) == "web1 \(clients[1])")
+            if transport == .udp { #expect(try visit(from: clients[0], port: 999) == "web1 \(clients[0])") }
+            let timeout = "error \(transport == .udp ? EAGAIN : EINPROGRESS)"
+            #expect(try visit(from: clients[2], port: 999, milliseconds: 300) == timeout)
+        }
+    }
+
     @Test func aSpreadPortReachesLocalAndRemoteTasks() async throws {
         try await TwoHosts.with { bed in
             let servers = try ["web1", "web2"].map { try TestServer($0, in: bed.sandbox($0)) }
@@ -97,8 +145,6 @@ struct ClientAddressTests {
             let server = try TestServer("web1", in: bed.sandbox("web1"))
             defer { server.stop() }
             try await apply(2, bed)
-            let reload =
-                #"saved=$(nft list ruleset) && nft flush ruleset && echo "$saved" | nft -f - 2>&1 && echo loaded"#
             let refusals = [TransportProtocol.tcp, .udp].map {
                 FilterTable.Rule(.transport($0.number, destinationPort: 80) + [.reject(.portUnreachable)])
             }
@@ -106,7 +152,7 @@ struct ClientAddressTests {
                 name: "filter", chains: [.init("FORWARD", .filter, .forward, priority: 0, refusals)])
             for (host, other) in [(bed.first, bed.second), (bed.second, bed.first)] {
                 if Probe.program("nft") != nil {
-                    #expect(try TestNetwork.output(of: ["sh", "-c", reload], in: host.namespace) == "loaded\n")
+                    #expect(try TestNetwork.output(of: ["sh", "-c", Self.reload], in: host.namespace) == "loaded\n")
                 }
                 #expect(try ask(host.address, from: other.namespace) == "web1 \(other.address)")
                 try host.namespace.run { try PacketFilter().replace(firewall) }

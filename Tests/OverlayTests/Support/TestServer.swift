@@ -1,4 +1,5 @@
 import Glibc
+import Model
 import Platform
 import Synchronization
 
@@ -92,6 +93,34 @@ enum TestClient {
     ) throws -> String {
         let client = try StreamClient(to: address, port, in: namespace, milliseconds: milliseconds)
         return client.greeting
+    }
+
+    /// What a server says to a client with this address and port, or the name of the error. A TCP client vanishes without a FIN or a reset.
+    static func ask(
+        _ address: IPv4Address, _ port: UInt16, by transport: TransportProtocol, from source: IPv4Address,
+        _ sourcePort: UInt16,
+        in namespace: NetworkNamespace, milliseconds: Int = patience
+    ) throws -> String {
+        try namespace.run {
+            let type = Int32((transport == .tcp ? SOCK_STREAM : SOCK_DGRAM).rawValue | SOCK_CLOEXEC.rawValue)
+            let socket = Descriptor(owning: try checked(socket(AF_INET, type, 0), "socket"))
+            let number = socket.rawValue
+            setTimeout(number, milliseconds: milliseconds)
+            try checked(try SocketAddress.ipv4(source, sourcePort).withSockaddr { bind(number, $0, $1) }, "bind")
+            let failure = try SocketAddress.ipv4(address, port).withSockaddr {
+                connect(number, $0, $1) == 0 ? 0 : errno
+            }
+            var response = failure == 0 ? "error \(EAGAIN)" : "error \(failure)"
+            // A busy kernel may drop a datagram.
+            setTimeout(number, milliseconds: min(milliseconds, 10_000))
+            for _ in stride(from: 0, to: milliseconds, by: 10_000) where response == "error \(EAGAIN)" {
+                if transport == .udp { _ = "?".withCString { send(number, $0, 1, 0) } }
+                response = receive(number)
+            }
+            setsockopt(number, Int32(IPPROTO_TCP), TCP_REPAIR, [Int32(1)], socklen_t(MemoryLayout<Int32>.size))
+            _ = consume socket
+            return response
+        }
     }
 
     /// A TCP connection that stays open.
