@@ -28,7 +28,7 @@ struct BridgeLegs: Sendable {
         if legs.isEmpty && former.isEmpty { return changes }
         let (connected, mtus) = try connect(legs, without: former, isNew: isNew)
         changes += connected
-        if !legs.isEmpty { changes += try settle(legs, mtus) }
+        if !legs.isEmpty { changes += try settle(legs, mtus, hasLostLegs: !former.isEmpty) }
         return changes
     }
 
@@ -76,11 +76,12 @@ struct BridgeLegs: Sendable {
         }
     }
 
-    /// Inside: addresses and the default route.
-    private func settle(_ legs: [Leg], _ mtus: [String: UInt32]) throws -> Int {
+    /// Inside: addresses, and the default route if its interface is new or the former one has gone. Otherwise the container's routes stay.
+    private func settle(_ legs: [Leg], _ mtus: [String: UInt32], hasLostLegs: Bool) throws -> Int {
         try namespace.run {
             let route = try RouteSession()
             let links = try route.links()
+            let needsRoutes = try hasLostLegs && route.defaultRoutes().isEmpty
             var changes = 0
             for leg in legs {
                 guard let link = links.first(where: { $0.name == leg.endpoint.interface }) else {
@@ -88,11 +89,10 @@ struct BridgeLegs: Sendable {
                 }
                 changes += try Segment.ensure(
                     link, has: leg.endpoint.address, and: leg.endpoint.options?.ipv4 ?? [],
-                    mtu: mtus[leg.bridge] ?? link.mtu, route)
+                    mtu: mtus[leg.bridge] ?? link.mtu, gateway: leg.gateway, route)
                 if let address = leg.endpoint.ipv6 {
                     try NamespaceSetting.allowIPv6(on: link.name)
-                    changes += try route.ensure(link, has: address)
-                    if let gateway = leg.ipv6Gateway { changes += try route.ensure(link, leadsTo: gateway) }
+                    changes += try route.ensure(link, has: address, gateway: leg.ipv6Gateway)
                 }
                 if let options = leg.endpoint.options {
                     if !options.ipv6.isEmpty { try NamespaceSetting.allowIPv6(on: link.name) }
@@ -101,11 +101,13 @@ struct BridgeLegs: Sendable {
                         try Files.writeControl("/proc/sys/net/" + path, value)
                     }
                 }
-                guard let gateway = leg.gateway else { continue }
-                let wanted = Route(
-                    destination: IPv4Prefix(address: .any, length: 0), gateway: gateway, link: link.index)
-                if try !route.routes().contains(wanted) {
-                    try route.perform(RouteSession.replaceRoute(wanted))
+                guard needsRoutes else { continue }
+                if let gateway = leg.gateway {
+                    try route.perform(RouteSession.replaceDefaultRoute(via: gateway, on: link.index))
+                    changes += 1
+                }
+                if let gateway = leg.ipv6Gateway, leg.endpoint.ipv6 != nil {
+                    try route.perform(RouteSession.replaceDefaultRoute(over: link.index, to: gateway))
                     changes += 1
                 }
             }

@@ -7,19 +7,17 @@ extension RouteSession {
     private static let header = 8
 
     /// Gives an interface exactly one address. Returns how much had to change.
-    func ensure(_ link: Link, has prefix: IPv6Prefix) throws -> Int {
+    ///
+    /// - Parameter gateway: becomes the default route only if the address is new, as in `Segment.ensure`.
+    func ensure(_ link: Link, has prefix: IPv6Prefix, gateway: IPv6Address? = nil) throws -> Int {
         let present = try ipv6Addresses(of: link.index)
         var requests = present.contains(prefix) ? [] : [Self.addAddress(prefix, to: link.index)]
         requests += present.filter { $0 != prefix }.map { Self.removeAddress($0, from: link.index) }
+        if let gateway, !present.contains(prefix) {
+            requests.append(Self.replaceDefaultRoute(over: link.index, to: gateway))
+        }
         try perform(requests)
         return requests.count
-    }
-
-    /// Sends what no other route leads to over the gateway. Returns how much had to change.
-    func ensure(_ link: Link, leadsTo gateway: IPv6Address) throws -> Int {
-        if try ipv6Gateway(of: link.index) == gateway { return 0 }
-        try perform(Self.replaceDefaultRoute(over: link.index, to: gateway))
-        return 1
     }
 
     func ipv6Addresses(of link: Int32) throws -> [IPv6Prefix] {
@@ -70,35 +68,21 @@ extension RouteSession {
         writer.integer(link)
     }
 
-    private func ipv6Gateway(of link: Int32) throws -> IPv6Address? {
-        let dump = Request(RTM_GETROUTE, "list IPv6 routes") { Self.defaultRouteHeader(&$0, type: 0) }
-        for message in try session.dump(dump) where message.type == UInt16(RTM_NEWROUTE) {
-            let attributes = try message.attributes(after: 12)
-            guard message.payload.number(at: 0, as: UInt8.self) == UInt8(AF_INET6),
-                message.payload.number(at: 1, as: UInt8.self) == 0,
-                message.payload.number(at: 4, as: UInt8.self) == UInt8(RT_TABLE_MAIN.rawValue),
-                attributes.number(RTA_OIF) == link, let gateway = attributes[RTA_GATEWAY]
-            else { continue }
-            return IPv6Address(bytes: gateway)
-        }
-        return nil
-    }
-
     static func replaceDefaultRoute(over link: Int32, to gateway: IPv6Address?) -> Request {
         Request(RTM_NEWROUTE, flags: NLM_F_CREATE | NLM_F_REPLACE, "set the IPv6 default route") {
-            defaultRouteHeader(&$0, type: UInt8(RTN_UNICAST))
+            defaultRouteHeader(&$0)
             if let gateway { $0.content(RTA_GATEWAY, gateway.bytes) }
             $0.value(RTA_OIF, link)
         }
     }
 
-    private static func defaultRouteHeader(_ writer: inout NetlinkWriter, type: UInt8) {
+    private static func defaultRouteHeader(_ writer: inout NetlinkWriter) {
         writer.integer(UInt8(AF_INET6))
         writer.raw([0, 0, 0])
         writer.integer(UInt8(RT_TABLE_MAIN.rawValue))
-        writer.integer(UInt8(type == 0 ? 0 : RTPROT_STATIC))
+        writer.integer(UInt8(RTPROT_STATIC))
         writer.integer(UInt8(RT_SCOPE_UNIVERSE.rawValue))
-        writer.integer(type)
+        writer.integer(UInt8(RTN_UNICAST))
         writer.integer(UInt32(0))
     }
 }

@@ -99,6 +99,12 @@ final class RouteSession {
         }
     }
 
+    func defaultRoutes() throws -> [Route] { try routes().filter { $0.destination.length == 0 } }
+
+    static func replaceDefaultRoute(via gateway: IPv4Address, on link: Int32) -> Request {
+        replaceRoute(Route(destination: IPv4Prefix(address: .any, length: 0), gateway: gateway, link: link))
+    }
+
     /// Tells the routes of `discard` from those of others.
     private static let discardMetric: UInt32 = 47_890
 

@@ -98,11 +98,7 @@ struct Sandbox: Sendable {
             }
             if let gateway {
                 let outward = links.first { $0.name == Self.gatewayInterface }
-                let wanted = Route(
-                    destination: IPv4Prefix(address: .any, length: 0), gateway: gateway.gateway, link: outward?.index)
-                guard isRight(outward, gateway.address, mtu: gateway.mtu), try route.routes().contains(wanted) else {
-                    return false
-                }
+                guard isRight(outward, gateway.address, mtu: gateway.mtu) else { return false }
             }
             return try seals.isEmpty || PacketFilter().holds(seals)
         }
@@ -186,7 +182,7 @@ struct Sandbox: Sendable {
         }
     }
 
-    /// Inside the sandbox: addresses, MTUs, the default route; interfaces of networks it has left are deleted.
+    /// Inside the sandbox: addresses, MTUs, the first default route; interfaces of networks it has left are deleted.
     private func settle(_ legs: [Leg], _ gateway: GatewayLeg?) throws -> Int {
         try namespace.run {
             let route = try RouteSession()
@@ -206,17 +202,16 @@ struct Sandbox: Sendable {
             let outward = links.first { $0.name == Self.gatewayInterface }
             if let gateway, let outward {
                 kept.insert(outward.index)
-                changes += try Segment.ensure(outward, has: gateway.address, mtu: gateway.mtu, route)
-                let wanted = Route(
-                    destination: IPv4Prefix(address: .any, length: 0), gateway: gateway.gateway, link: outward.index)
-                if try !route.routes().contains(wanted) {
-                    try route.perform(RouteSession.replaceRoute(wanted))
-                    changes += 1
-                }
+                // In a shared namespace, the other route may be that of a bridge network that the container is leaving.
+                let hasOwnRoute = try !isShared && route.defaultRoutes().contains { $0.link != outward.index }
+                changes += try Segment.ensure(
+                    outward, has: gateway.address, mtu: gateway.mtu, gateway: hasOwnRoute ? nil : gateway.gateway, route
+                )
                 if let subnets = gateway.subnets {
                     try NamespaceSetting.allowIPv6(on: outward.name)
-                    changes += try route.ensure(outward, has: subnets.prefix(like: gateway.address.address))
-                    changes += try route.ensure(outward, leadsTo: subnets.address(like: gateway.gateway))
+                    changes += try route.ensure(
+                        outward, has: subnets.prefix(like: gateway.address.address),
+                        gateway: hasOwnRoute ? nil : subnets.address(like: gateway.gateway))
                 }
             }
             // Only what looks like a leg: a container may make interfaces of its own, such as a daemon's inside it.

@@ -210,6 +210,27 @@ struct RecoveryTests {
         }
     }
 
+    /// What a VPN client and its kill switch do.
+    @Test(arguments: ["ip route replace default dev lo", "ip route del default"])
+    func aTasksOwnDefaultRouteStays(_ change: String) async throws {
+        try await TwoHosts.with { bed in
+            let (host, client) = (bed.first, bed.sandbox("client"))
+            let routes = try TestNetwork.output(of: ["sh", "-c", "ip link set lo up; \(change); ip route"], in: client)
+            #expect(!routes.contains("default via"))
+            #expect(try await host.network.repair().isQuiet)
+
+            try await host.network.releasePorts()
+            let successor = try NodeNetwork(host.configuration)
+            _ = try await successor.apply(bed.states[0])
+            for placement in TwoHosts.usual where placement.host == 0 {
+                _ = try await successor.attachSandbox(placement.task, attachments: TwoHosts.attachments(placement.last))
+            }
+            _ = try await successor.repair()
+            #expect(try TestNetwork.output(of: ["ip", "route"], in: client) == routes)
+            try await successor.releasePorts()
+        }
+    }
+
     /// Addresses that change hands between tasks and nodes, again and again.
     @Test func tablesEqualTheLiveEndpointsAfterMuchChurn() async throws {
         let network = try TestNetwork(hosts: 1)
