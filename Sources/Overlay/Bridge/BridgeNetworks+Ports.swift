@@ -87,8 +87,10 @@ extension BridgeNetworks {
         try holdPorts(of: sandboxes.values)
         _ = try updateRules(isRepair: false)
         let all = (former?.ports ?? []) + (next?.ports ?? [])
-        if all.contains(where: { $0.transport == .udp }) {
-            try forgetFlows(to: Set([former?.address, next?.address].compactMap { $0 }))
+        // A SYN that came between the reservation and the rules would be sent to the reserving socket again and again.
+        let isPublishing = next?.ports.isEmpty == false
+        if isPublishing || all.contains(where: { $0.transport == .udp }) {
+            try forgetFlows(to: Set([former?.address, next?.address].compactMap { $0 }), withHalfOpen: isPublishing)
         }
     }
 

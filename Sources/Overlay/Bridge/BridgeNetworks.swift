@@ -307,7 +307,6 @@ public actor BridgeNetworks {
 
     private func mendRules() throws -> Int {
         let changes = try updateRules(isRepair: true)
-        reservations.endStrayConnections()
         // Flows that began without the rules would go on to the host itself.
         if changes > 0, rules?.ports.isEmpty == false { try forgetFlows(to: [], withHalfOpen: true) }
         return changes

@@ -254,7 +254,6 @@ extension NodeNetwork {
         // As long as the host may send a port's connections to the router, the router has to know where they go.
         report.add(try ensure(routing?.keeping(ingressRules), isRepair: isRepair))
         report.add(try ensure(rules, isRepair: isRepair))
-        if isRepair { reservations.endStrayConnections() }
         report.add(try ensure(routing, isRepair: false))
         let served = rules.ports.filter { !$0.backends.isEmpty || $0.isWaiting }
         relay.serve(

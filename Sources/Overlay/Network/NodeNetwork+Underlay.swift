@@ -20,7 +20,8 @@ extension NodeNetwork {
         isEncrypted ? dataPathAddress : paths.hasTunnels ? .any : underlay.source
     }
 
-    /// Sends pings and TCP packets through the ingress network to the routers of the other nodes.
+    /// Sends pings and TCP packets through the ingress network to the routers of the other nodes. If that network is encrypted, TCP is also
+    /// tested between the unencrypted probe devices.
     ///
     /// Nothing is sent where routers do not all know each other, or where a policy may keep them apart.
     ///
@@ -29,10 +30,27 @@ extension NodeNetwork {
         guard let router, let state, state.policies == nil, let peers = network(router.networkID)?.nodePeers,
             peers.count < Self.mutualPeers
         else { return ([], []) }
-        let namespace = sandbox(IngressRules.sandboxID).namespace
+        let addresses = peers.map(\.address)
+        var outcome = try await test(
+            addresses, from: router.address.address, in: sandbox(IngressRules.sandboxID).namespace)
+        if let device = probes.devices[false], let own = device.ownAddress {
+            let targets = peers.map { ($0.address, paths.address(for: $0.tunnelAddress)) }
+            try device.introduce(to: Dictionary(targets) { first, _ in first })
+            // Silence is no fault here: a node of an earlier version, or without an unencrypted network, has no such address.
+            outcome.withoutTCP += try await test(addresses, from: own.address, in: device.segment.namespace).withoutTCP
+        }
+        return (
+            peers.filter { outcome.silent.contains($0.address) }.map(\.nodeID),
+            peers.filter { outcome.withoutTCP.contains($0.address) }.map(\.nodeID)
+        )
+    }
+
+    private func test(
+        _ addresses: [IPv4Address], from source: IPv4Address, in namespace: NetworkNamespace
+    ) async throws -> (silent: Set<IPv4Address>, withoutTCP: [IPv4Address]) {
         let silent = try await namespace.perform {
-            let socket = try EchoSocket(from: router.address.address)
-            var silent = Set(peers.map(\.address))
+            let socket = try EchoSocket(from: source)
+            var silent = Set(addresses)
             for round in 0..<100 where !silent.isEmpty {
                 if round.isMultiple(of: 20) { socket.send(to: silent) }
                 usleep(20_000)
@@ -40,14 +58,11 @@ extension NodeNetwork {
             }
             return silent
         }
-        let reached = peers.filter { !silent.contains($0.address) }
-        let timeouts = await reached.mapSideBySide { peer in
-            try await namespace.perform { try HandshakeProbe.timesOut(at: peer.address) }
+        let reached = addresses.filter { !silent.contains($0) }
+        let timeouts = await reached.mapSideBySide { address in
+            try await namespace.perform { try HandshakeProbe.timesOut(at: address) }
         }
-        return (
-            peers.filter { silent.contains($0.address) }.map(\.nodeID),
-            try zip(reached, timeouts).filter { try $0.1.get() }.map(\.0.nodeID)
-        )
+        return (silent, try zip(reached, timeouts).filter { try $0.1.get() }.map(\.0))
     }
 
     /// A node without a task on the ingress network is told of so many others.

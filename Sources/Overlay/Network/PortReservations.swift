@@ -33,9 +33,6 @@ struct PortReservations {
         deinit { shutdown(descriptor.rawValue, Int32(SHUT_RDWR)) }
     }
 
-    /// Connections that are ended at once for each port: more than wait there.
-    private static let strayLimit = 16
-
     private var held: [Key: Reservation] = [:]
 
     /// Holds exactly these ports of the host.
@@ -79,20 +76,6 @@ struct PortReservations {
         return Set(keys).subtracting(Set(served))
     }
 
-    /// Resets the connections that came to the held ports themselves, as happens while somebody has removed the rules: nobody would ever
-    /// answer them.
-    func endStrayConnections() {
-        for (key, reservation) in held where key.transport == .tcp {
-            for _ in 0..<Self.strayLimit {
-                let number = cl_accept4(reservation.descriptor.rawValue, nil, nil, Int32(SOCK_CLOEXEC.rawValue))
-                if number < 0 { break }
-                let connection = Descriptor(owning: number)
-                var reset = linger(l_onoff: 1, l_linger: 0)
-                setsockopt(connection.rawValue, SOL_SOCKET, SO_LINGER, &reset, socklen_t(MemoryLayout<linger>.size))
-            }
-        }
-    }
-
     private static func bind(_ key: Key) throws(SystemError) -> Descriptor {
         let isStream = key.transport == .tcp
         let kind = isStream ? SOCK_STREAM.rawValue : SOCK_DGRAM.rawValue
@@ -105,6 +88,8 @@ struct PortReservations {
             var on: Int32 = 1
             setsockopt(descriptor.rawValue, SOL_SOCKET, SO_REUSEADDR, &on, socklen_t(MemoryLayout<Int32>.size))
         }
+        // While the rules are missing, a client gets no handshake and sends its SYN again.
+        try descriptor.attach(filter: [sock_filter(code: UInt16(BPF_RET | BPF_K), jt: 0, jf: 0, k: 0)])
         let bound = try SocketAddress.ipv4(key.address, key.port).withSockaddr {
             Glibc.bind(descriptor.rawValue, $0, $1)
         }

@@ -78,11 +78,18 @@ extension NodeNetwork {
             }
             let parameters = VXLANParameters(
                 vni: Self.probeVNI, local: source(isEncrypted: isEncrypted), port: configuration.dataPathPort)
-            if let device = probes.devices[isEncrypted], device.parameters == parameters {
+            // The ingress routers cannot test unencrypted VXLAN if their network is encrypted.
+            let ingress = state.networks.first { $0.isIngress && $0.isEncrypted && !isEncrypted }
+            let ownAddress = ingress.flatMap { network in
+                network.nodeAddress.map { IPv4Prefix(address: $0, length: network.subnet.length) }
+            }
+            if let device = probes.devices[isEncrypted], device.parameters == parameters,
+                device.ownAddress == ownAddress
+            {
                 if isRepair { try device.repair() }
             } else {
                 probes.devices[isEncrypted] = nil
-                probes.devices[isEncrypted] = try ProbeDevice(in: segment, parameters)
+                probes.devices[isEncrypted] = try ProbeDevice(in: segment, parameters, ownAddress: ownAddress)
             }
         }
     }

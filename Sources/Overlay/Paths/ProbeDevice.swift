@@ -18,13 +18,15 @@ final class ProbeDevice: Sendable {
     private static let sendBufferBytes: Int32 = 1 << 20
 
     let parameters: VXLANParameters
-    private let segment: Segment
+    /// A second address, which no other node's device has. With it, `doctor` tests TCP through the device.
+    let ownAddress: IPv4Prefix?
+    let segment: Segment
     private let sender: Descriptor
     private let receiver: Descriptor
 
     /// Makes the device, or finds the one of an earlier process.
-    init(in segment: Segment, _ parameters: VXLANParameters) throws {
-        try Self.ensure(in: segment, parameters)
+    init(in segment: Segment, _ parameters: VXLANParameters, ownAddress: IPv4Prefix? = nil) throws {
+        try Self.ensure(in: segment, parameters, ownAddress)
         let sender = Descriptor(
             owning: try segment.host.run {
                 let socket = try Self.open(AF_INET, 0)
@@ -43,18 +45,21 @@ final class ProbeDevice: Sendable {
         self.sender = sender
         self.segment = segment
         self.parameters = parameters
+        self.ownAddress = ownAddress
     }
 
     /// Makes the device again if somebody has changed it.
-    func repair() throws { try Self.ensure(in: segment, parameters) }
+    func repair() throws { try Self.ensure(in: segment, parameters, ownAddress) }
 
-    private static func ensure(in segment: Segment, _ parameters: VXLANParameters) throws {
+    private static func ensure(in segment: Segment, _ parameters: VXLANParameters, _ ownAddress: IPv4Prefix?) throws {
         _ = try segment.namespace.ensure()
         _ = try segment.ensureTunnel(parameters, mtu: mtu, learns: true)
         try segment.namespace.run {
             let route = try RouteSession()
             guard let link = try route.link(named: Segment.tunnel) else { return }
-            _ = try Segment.ensure(link, has: IPv4Prefix(address: address, length: 32), mtu: mtu, route)
+            _ = try Segment.ensure(
+                link, has: IPv4Prefix(address: address, length: 32), and: ownAddress.map { [$0] } ?? [], mtu: mtu, route
+            )
         }
     }
 
@@ -64,11 +69,30 @@ final class ProbeDevice: Sendable {
     ///   - tag: returns with the answer. No other node may use it towards the same target.
     ///   - size: pads the probe to a packet of an overlay network with this MTU. The answer stays small.
     func send(_ tag: MACAddress, to target: IPv4Address, size: UInt32 = 0) {
+        request(Self.address, from: .any, tag, to: target, size: size)
+    }
+
+    /// Asks the devices of other nodes for their `ownAddress`. Each side learns the other's neighbour and forwarding entry from that.
+    ///
+    /// - Parameter peers: the addresses of the nodes on the underlay, by the `ownAddress` of their devices.
+    func introduce(to peers: [IPv4Address: IPv4Address]) throws {
+        let mac: MACAddress? = try segment.namespace.run {
+            try NamespaceSetting.set("ipv4/conf/\(Segment.tunnel)/arp_accept", "1")
+            return try RouteSession().link(named: Segment.tunnel)?.mac
+        }
+        guard let mac, let ownAddress else { return }
+        for (address, target) in peers { request(address, from: ownAddress.address, mac, to: target, size: 0) }
+    }
+
+    /// Sends an ARP request in a VXLAN packet.
+    private func request(
+        _ address: IPv4Address, from source: IPv4Address, _ tag: MACAddress, to target: IPv4Address, size: UInt32
+    ) {
         let vxlan: [UInt8] = [8, 0, 0, 0] + IPv4Address(value: parameters.vni << 8).bytes
         let ethernet: [UInt8] = [UInt8](repeating: 0xFF, count: 6) + tag.bytes + [8, 6]
         let header: [UInt8] = [0, 1, 8, 0, 6, 4, 0, 1]
-        let unknown = [UInt8](repeating: 0, count: 10)
-        let request = [header, tag.bytes, unknown, Self.address.bytes].flatMap(\.self)
+        let unknown = [UInt8](repeating: 0, count: 6)
+        let request = [header, tag.bytes, source.bytes, unknown, address.bytes].flatMap(\.self)
         let padding = [UInt8](repeating: 0, count: max(0, Int(min(size, Self.largestSize)) - request.count))
         let packet = vxlan + ethernet + request + padding
         let number = sender.rawValue
@@ -92,18 +116,13 @@ final class ProbeDevice: Sendable {
     /// A packet socket for ARP replies. The requests of other nodes would fill its buffer.
     private static func openReceiver() throws -> Int32 {
         let socket = try open(AF_PACKET, Int32(UInt16(ETH_P_ARP).bigEndian))
-        var program = [
+        let program = [
             sock_filter(code: UInt16(BPF_LD | BPF_H | BPF_ABS), jt: 0, jf: 0, k: 20),
             sock_filter(code: UInt16(BPF_JMP | BPF_JEQ | BPF_K), jt: 0, jf: 1, k: UInt32(ARPOP_REPLY)),
             sock_filter(code: UInt16(BPF_RET | BPF_K), jt: 0, jf: 0, k: 6),
             sock_filter(code: UInt16(BPF_RET | BPF_K), jt: 0, jf: 0, k: 0),
         ]
-        let number = socket.rawValue
-        let result = program.withUnsafeMutableBufferPointer { instructions in
-            var filter = sock_fprog(len: UInt16(instructions.count), filter: instructions.baseAddress)
-            return setsockopt(number, SOL_SOCKET, SO_ATTACH_FILTER, &filter, socklen_t(MemoryLayout<sock_fprog>.size))
-        }
-        try checked(result, "setsockopt", "SO_ATTACH_FILTER")
+        try socket.attach(filter: program)
         return socket.release()
     }
 

@@ -57,10 +57,22 @@ struct BridgeHostTests {
             let stream = try TestClient.StreamClient(to: bed.hostAddress, 8080, in: bed.neighbour, milliseconds: 500)
             #expect(try await bed.bridges.repair() > 0)
             #expect(try datagrams.ask() == "web 192.168.77.2")
-            // It is told, and can connect again.
+            // Its SYN is sent again, and reaches the container.
             var answer = stream.ask()
             for _ in 0..<200 where answer == "error \(EAGAIN)" { answer = stream.ask() }
-            #expect(answer != "error \(EAGAIN)")
+            #expect(answer.hasPrefix("web 192.168.77.2"))
+        }
+    }
+
+    /// What a VPN client and its kill switch do.
+    @Test(arguments: ["ip route replace default dev lo", "ip route del default"])
+    func aContainersOwnDefaultRouteStays(_ change: String) async throws {
+        try await BridgeBed.with { bed in
+            let (web, _) = try await bed.connect("web", 2)
+            let routes = try bed.run("ip link set lo up; \(change); ip route", in: web)
+            #expect(!routes.contains("default via"))
+            try await bed.bridges.repair()
+            #expect(try bed.run("ip route", in: web) == routes)
         }
     }
 

@@ -81,6 +81,34 @@ struct EncryptedNetworkTests {
         }
     }
 
+    @Test(.enabled(if: Probe.hasProgram("nft")))
+    func lossOfTCPInPlainVXLANIsFoundWhileIngressIsEncrypted() async throws {
+        let network = try TestNetwork(hosts: 2, probesPaths: true)
+        do {
+            var peers: [EncryptedPeer] = []
+            for host in network.hosts {
+                let end = try #require(await host.network.findTunnelEnd())
+                peers.append(EncryptedPeer(nodeID: host.id, address: host.address, end: end))
+            }
+            for (host, state) in zip(network.hosts, TwoHosts.states(of: network, [])) {
+                var state = state
+                state.networks[0].vni |= OverlayNetwork.encryptionMark
+                state.networks[0].encryptedPeers = peers
+                #expect(try await host.network.apply(state).problems.isEmpty)
+            }
+            let (first, second) = (network.hosts[0], network.hosts[1])
+            try await eventually {
+                let outcome = try await first.network.testPeers()
+                return outcome.silent.isEmpty && outcome.withoutTCP.isEmpty
+            }
+            let drop = "udp dport 4789 @th,224,16 0x0800 @th,312,8 6 drop"
+            let table = "table ip card { chain wire { type filter hook prerouting priority -450; \(drop); }; }"
+            _ = try TestNetwork.output(of: ["nft", table], in: second.namespace)
+            try await eventually { try await first.network.testPeers().withoutTCP == [second.id] }
+        } catch { Issue.record(error) }
+        await network.tearDown()
+    }
+
     @Test func aPortThatAnotherProgramHasIsToldOf() async throws {
         try await TwoHosts.with { bed in
             let host = bed.first

@@ -25,7 +25,7 @@ final class TestNetwork: Sendable {
 
     static let mtu: UInt32 = 1500
 
-    init(hosts count: Int) throws {
+    init(hosts count: Int, probesPaths: Bool = false) throws {
         directory = "/tmp/mo-\(Identifier.randomHex(bytes: 4))"
         try Files.createDirectories(directory)
         switchboard = try NetworkNamespace.create(at: "\(directory)/switchboard")
@@ -47,6 +47,7 @@ final class TestNetwork: Sendable {
                 repairInterval: nil)
             // Tests end these waits themselves.
             configuration.successorWait = .seconds(3600)
+            configuration.probesPaths = probesPaths
             hosts.append(
                 Host(
                     id: id, namespace: namespace, address: address, network: try NodeNetwork(configuration),
