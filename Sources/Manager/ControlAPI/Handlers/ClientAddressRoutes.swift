@@ -22,8 +22,24 @@ struct ClientAddressRoutes: Sendable {
     }
 
     private func shown(to request: HTTPRequest) throws -> ClientAddressSetting {
-        let cluster = try api.view(for: request).snapshot.all(Cluster.self).first
-        return ClientAddressSetting(isOn: cluster?.keepsClientAddresses == true)
+        let view = try api.view(for: request)
+        var setting = Self.setting(in: view.snapshot)
+        // A team may not be allowed to list nodes.
+        if !view.isWhole { setting.olderNodes = nil }
+        return setting
+    }
+
+    static func setting(in snapshot: Snapshot) -> ClientAddressSetting {
+        let isOn = snapshot.all(Cluster.self).first?.keepsClientAddresses == true
+        let names = isOn ? olderNodes(in: snapshot) : []
+        return ClientAddressSetting(isOn: isOn, olderNodes: names.isEmpty ? nil : names)
+    }
+
+    private static func olderNodes(in snapshot: Snapshot) -> [String] {
+        snapshot.all(Node.self) {
+            !$0.status.hasLeft && $0.status.reason != .joined
+                && !$0.reaches(dispatchLevel: DispatchLevel.clientAddresses)
+        }.map(\.description.hostname).sorted()
     }
 
     private func turn(on isOn: Bool) async throws {
@@ -42,10 +58,7 @@ struct ClientAddressRoutes: Sendable {
 
     /// - Throws: `HTTPError` that names the nodes of earlier versions, through which a public client would still look private.
     static func checkNodes(of snapshot: Snapshot) throws {
-        let names = snapshot.all(Node.self) {
-            !$0.status.hasLeft && $0.status.reason != .joined
-                && !$0.reaches(dispatchLevel: DispatchLevel.clientAddresses)
-        }.map(\.description.hostname).sorted()
+        let names = olderNodes(in: snapshot)
         guard !names.isEmpty else { return }
         let more = names.count > namedNodes ? " and \(names.count - namedNodes) more" : ""
         throw HTTPError(
