@@ -15,6 +15,7 @@ enum AddressPoolRoutes {
             let pool = try await request.decode(AddressPool.self)
             try await api.update { transaction in
                 try pool.check(hosts: transaction.snapshot.hostSubnets, advice: "Choose another range")
+                try check(pool, besideIngressOf: transaction.snapshot)
                 guard var cluster = transaction.snapshot.all(Cluster.self).first else { return }
                 cluster.defaultAddressPool = pool.ranges
                 cluster.subnetSize = pool.subnetSize
@@ -22,5 +23,15 @@ enum AddressPoolRoutes {
             }
             return try .json(pool)
         }
+    }
+
+    /// A range may contain the ingress network, as the default one does, but needs room beside it.
+    private static func check(_ pool: AddressPool, besideIngressOf snapshot: Snapshot) throws {
+        guard let ingress = snapshot.all(Network.self).first(where: \.ingress)?.subnet,
+            let range = pool.prefixes.first(where: { ingress.overlaps($0) && $0.length >= ingress.length })
+        else { return }
+        throw HTTPError(
+            .badRequest,
+            "invalid default address pool \(range): the ingress network uses \(ingress). Choose a range outside of it")
     }
 }

@@ -110,8 +110,9 @@ struct NetworkRoutes: Sendable {
         try await api.update { transaction in
             let view = try AccessView(transaction.snapshot, for: request)
             let network = try view.find(Network.self, reference, for: .write)
-            if let user = NetworkUse(of: network, in: transaction.snapshot).users.first {
-                let word = view.isWhole ? user : "a service"
+            let use = NetworkUse(of: network, in: transaction.snapshot)
+            if let user = use.users.first {
+                let word = view.isWhole ? [user, use.advice].compactMap(\.self).joined(separator: ". ") : "a service"
                 throw HTTPError(
                     .conflict,
                     "rpc error: code = FailedPrecondition desc = network \(network.id) is in use by \(word)")

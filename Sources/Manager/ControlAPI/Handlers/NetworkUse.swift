@@ -29,6 +29,23 @@ package struct NetworkUse {
         return tasks.map { $0.spec.attachment == nil ? "task \($0.id)" : "container \($0.containerName)" }
     }
 
+    /// What to do so that the network can be removed; nil if `users` says it all.
+    var advice: String? {
+        let owners =
+            services.isEmpty
+            ? tasks.filter { $0.desiredState <= .running }.compactMap { snapshot.get(Service.self, $0.serviceID) }
+            : services
+        let names = Set(owners.map { $0.spec.name ?? $0.id }).sorted().joined(separator: ", ")
+        if names.isEmpty { return nil }
+        if services.isEmpty {
+            return
+                "Tasks of these services are still on it: \(names). Replace their tasks with 'clusterctl service update --force SERVICE'"
+        }
+        guard network.ingress else { return nil }
+        return
+            "These services publish ports: \(names). Run 'clusterctl service update --publish-rm PORT --force SERVICE' for each"
+    }
+
     /// Whether nothing uses the network but tasks that were told to stop.
     var isEnding: Bool {
         guard services.isEmpty, !tasks.isEmpty else { return false }

@@ -24,21 +24,19 @@ extension AddressPool {
     /// - Throws: `HTTPError` that names the invalid value.
     package func check(hosts: [IPv4Prefix], advice: String) throws {
         guard !ranges.isEmpty else { throw HTTPError(.badRequest, "the address pool needs at least one range") }
+        guard (16...29).contains(subnetSize) else {
+            throw HTTPError(
+                .badRequest, "invalid subnet size \(subnetSize) for the default address pool: it must be from 16 to 29")
+        }
         for text in ranges {
             if text.utf8.contains(UInt8(ascii: ":")) {
                 throw HTTPError(
                     .notImplemented,
                     "an IPv6 address pool (--default-addr-pool \(text.prefix(60))) is not supported yet")
             }
-            guard let pool = IPv4Prefix(text), pool.address == pool.first, pool.length <= 24 else {
-                throw HTTPError(
-                    .badRequest,
-                    "invalid default address pool \(text.prefix(60)): it must be an IPv4 prefix such as 10.20.0.0/16")
+            if let problem = problem(withRange: text) {
+                throw HTTPError(.badRequest, "invalid default address pool \(text.prefix(60)): \(problem)")
             }
-        }
-        guard (16...29).contains(subnetSize) else {
-            throw HTTPError(
-                .badRequest, "invalid subnet size \(subnetSize) for the default address pool: it must be from 16 to 29")
         }
         guard freeSubnet(besides: [], hosts: hosts) != nil else {
             throw HTTPError(

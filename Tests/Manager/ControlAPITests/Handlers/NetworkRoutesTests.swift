@@ -153,6 +153,15 @@ import Testing
             for ranges in ["", #""10.9.0.0/24""#, #""10.9.0.1/16""#, #""nonsense""#] {
                 #expect(try await change(ranges).status == 400, "\(ranges)")
             }
+            let ingress = try #require(api.cluster.snapshot.all(Network.self).first(where: \.ingress)?.subnet)
+            for (range, reason) in [
+                ("127.0.0.0/8", "loopback"), ("224.0.0.0/8", "multicast"), ("169.254.0.0/16", "link-local"),
+                ("0.0.0.0/0", "reserved"), ("10.200.0.0/27", "smaller than one subnet"),
+                ("\(ingress)", "ingress network"),
+            ] {
+                let answer = try await change("\"\(range)\"")
+                #expect(answer.status == 400 && answer.text.contains(reason), "\(answer.text)")
+            }
             #expect(try await change(#""10.9.0.0/16""#, size: 30).status == 400)
             #expect(try await api.get("/cluster/network/pool").decode(AddressPool.self) == .standard)
 
@@ -172,6 +181,8 @@ import Testing
             try await api.cluster.addNode("n1")
             try await api.cluster.addTask("t1", node: "n1", addresses: ["app": "10.1.0.3/24"])
             #expect(try await api.call(.delete, "/networks/app").text.contains("in use by task t1"))
+            let advice = "still on it: web. Replace their tasks with 'clusterctl service update --force SERVICE'"
+            #expect(try await api.call(.delete, "/networks/app").text.contains(advice))
 
             // The service goes: the network follows once its task has stopped.
             try await api.cluster.write { $0.delete(Service.self, "web") }
