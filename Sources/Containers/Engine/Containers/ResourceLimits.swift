@@ -63,7 +63,10 @@ extension ResourceLimit {
         do { try UlimitNames.check(self.name, soft: soft, hard: hard) } catch { throw EngineError(error) }
         let maximum = (try? Files.readText("/proc/sys/fs/nr_open", limit: 64)).flatMap { UInt64($0.trimmed) }
         if self.name == "nofile", let maximum, UInt64(bitPattern: hard) > maximum {
-            throw EngineError(.invalid, "the kernel allows \(maximum) open files. Use less, or raise fs.nr_open")
+            throw EngineError(
+                .invalid,
+                "the kernel allows at most \(maximum) open files, and no unlimited number. Use nofile=\(maximum) or less, or raise fs.nr_open"
+            )
         }
     }
 }
