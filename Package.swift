@@ -108,7 +108,7 @@ let sources: [[Target]] = [
             on: [
                 "Compose", "Dockerfile", "APIClient", "Access", "RouteLabels", "Model", "DockerAPI", "HTTP", "Curl",
                 "Platform",
-            ]),
+            ], plugins: ["EmbedFiles"]),
         module("Compose", on: ["RouteLabels", "NetworkPolicy", "Model", "DockerAPI", "YAML", "TOML", "Platform"])),
     // The containers of one node, with their images, volumes and logs.
     folder(

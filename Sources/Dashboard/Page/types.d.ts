@@ -136,7 +136,9 @@ declare namespace Api {
     OverrideFile?: string; CommandValues?: CommandValue[]; EditableServices?: string[];
     VariableStatuses?: Record<string, 'applied' | 'pending' | 'withheld' | 'overridden' | 'unused'>;
   }
-  interface Template { ID: string; Name?: string; Version?: string; Description?: string; Tags?: string[] }
+  interface Template {
+    ID: string; Name?: string; Version?: string; Description?: string; Tags?: string[]; BuiltIn?: boolean;
+  }
   interface NewerImages {
     ID: string; LookedAt: string; Digest?: string; Tags: string[]; Problem?: string; Update?: string; Obstacle?: string;
   }

@@ -29,20 +29,21 @@ enum LogQuery {
         return items
     }
 
+    /// Reads an age, a date, a time, or seconds since 1970.
+    static func instant(
+        _ text: String, now: Timestamp, _ arguments: Arguments, option: String
+    ) throws(UsageError) -> Timestamp {
+        if let nanoseconds = DurationText.parse(text), text != "0" { return now + .nanoseconds(-nanoseconds) }
+        if let written = LogTime.parse(text) ?? LogTime.date(text) { return written }
+        if let seconds = Int64(text) { return Timestamp(seconds: seconds) }
+        throw arguments.invalid(option, text, "an age such as 10m, a date, or a time such as 2026-11-23T18:00")
+    }
+
     /// Seconds since 1970 with nine digits behind the point, which every version of the API reads.
     static func unixTime(
         _ text: String, now: Timestamp, _ arguments: Arguments, option: String
     ) throws(UsageError) -> String {
-        let instant: Timestamp
-        if let nanoseconds = DurationText.parse(text), text != "0" {
-            instant = now + .nanoseconds(-nanoseconds)
-        } else if let written = LogTime.parse(text) ?? LogTime.date(text) {
-            instant = written
-        } else if let seconds = Int64(text) {
-            instant = Timestamp(seconds: seconds)
-        } else {
-            throw arguments.invalid(option, text, "an age such as 10m, a date, or a time such as 2026-11-23T18:00")
-        }
+        let instant = try Self.instant(text, now: now, arguments, option: option)
         let digits = String(instant.nanoseconds)
         return "\(instant.seconds).\(String(repeating: "0", count: 9 - digits.count))\(digits)"
     }

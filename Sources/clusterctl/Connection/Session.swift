@@ -15,7 +15,7 @@ struct Session: Sendable {
     let forward: HTTPHandler
     var console: Console
     /// The input for commands in containers.
-    let input: Input
+    var input: Input
     let format: OutputFormat
     /// The host as named on the command line; nil for the default.
     let host: String?

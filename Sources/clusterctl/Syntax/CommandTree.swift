@@ -24,6 +24,7 @@ enum CommandTree {
         StackRebuild.self, StackOutdated.self, StackConfig.self,
         StackRemove.self,
         AppSearch.self, AppInstall.self, AppUpgrade.self, AppExport.self, AppConfigure.self,
+        AppConnect.self, AppDisconnect.self, AppRestore.self, AppSwitch.self, AppImport.self,
         GitConfigure.self, GitDeploy.self, GitReceive.self,
         LogSearchCommand.self, RouteList.self, RouteLogs.self, ProxyUpdate.self, ProxyInspect.self, ProxyCA.self,
         AlertList.self, AlertSilenceCommand.self, AlertUnsilence.self, AlertReceivers.self, AlertTest.self,

@@ -62,7 +62,7 @@ import Testing
         ("up", "cp"), ("app unistall", "install"), ("stack undeploy", "deploy"), ("service undeploy", "deploy"),
         ("node unpause", "pause"), ("node undrain", "drain"), ("node deactivate", "activate"),
         ("volume attach", "detach"), ("volume unbind", "bind"), ("image untag", "tag"), ("image unload", "load"),
-        ("image export", "import"), ("container import", "export"), ("app import", "export"), ("export", "import"),
+        ("image export", "import"), ("container import", "export"), ("export", "import"),
         ("kv unlock", "lock"), ("catalog unregister", "register"), ("backup remove", "recover"),
         ("disconnect", "reconnect"), ("stack top", "stop"), ("unwatch", "watch"), ("stack deploy --attach", "--detach"),
         ("manager backup --decrypt", "--encrypt"), ("app upgrade --unset", "--set"),

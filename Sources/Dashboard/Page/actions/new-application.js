@@ -33,11 +33,11 @@ function checkName(name) {
 }
 
 /** @param {Api.Template} template @returns {Action} */
-export const installTemplate = ({ ID, Name = ID }) => ({
+export const installTemplate = ({ ID, Name = ID, BuiltIn }) => ({
   title: `Install ${Name}`,
   verb: 'Install',
   fields: [
-    DOMAIN, nameField(ID.replaceAll('.', '-')),
+    ...(BuiltIn ? [] : [DOMAIN]), nameField(ID.replaceAll('.', '-')),
     VARIABLES,
   ],
   command: ({ name, domain, variables }) =>

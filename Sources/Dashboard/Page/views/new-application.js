@@ -71,7 +71,13 @@ const base64 = (file) => new Promise((resolve, reject) => {
 export function templatesView() {
   /** @type {Query<Api.Template[]>} */
   const templates = query('/cluster/templates', { everyMs: Infinity });
+  /** @type {Query<Api.Template[]>} */
+  const own = query('/cluster/templates?built-in=1', { everyMs: Infinity });
+  const builtIn = (own.value ?? []).filter((template) => template.BuiltIn);
   const words = parameter('q').toLowerCase().split(/\s+/);
+  const fits = (/** @type {Api.Template} */ { ID, Name, Description, Tags }) =>
+    words.every((word) => `${ID} ${Name} ${Description} ${Tags}`.toLowerCase().includes(word));
+  const first = builtIn.filter(fits);
   const list = retain(`templates ${words}`, () => ({ length: PAGE }));
   const showMore = () => {
     list.length += PAGE;
@@ -79,9 +85,10 @@ export function templatesView() {
   };
   return [
     header('Templates', { parents: [link(href('new'), 'New application')], tools: filterField('Search') }),
+    // The built-in templates can be installed while the catalog is unreachable.
+    !templates.value && first.length > 0 && h('div.choices', first.map(templateCard)),
     loaded(templates, (all) => {
-      const found = all.filter(({ ID, Name, Description, Tags }) =>
-        words.every((word) => `${ID} ${Name} ${Description} ${Tags}`.toLowerCase().includes(word)));
+      const found = [...first, ...all.filter(fits).filter(({ ID }) => !builtIn.some((other) => other.ID === ID))];
       return [
         found.length ? h('div.choices', found.slice(0, list.length).map(templateCard)) : empty('No template fits.'),
         found.length > list.length && h('p', button(`Show more of ${count(found.length, 'template')}`, showMore)),
@@ -93,7 +100,8 @@ export function templatesView() {
 /** @param {Api.Template} template */
 function templateCard(template) {
   // In an `img` element, a picture can run no script and load nothing.
-  const logo = query(path`/cluster/templates/${template.ID}/logo`, { everyMs: Infinity }).value;
+  const source = template.BuiltIn ? '?built-in=1' : '';
+  const logo = query(path`/cluster/templates/${template.ID}/logo` + source, { everyMs: Infinity }).value;
   return h('button.choice.template.card', { key: template.ID, onclick: () => openAction(installTemplate(template)) },
     h('span.title', logo && h('img', { src: `data:${logo.Type};base64,${logo.Data}`, alt: '' }),
       h('strong', template.Name ?? template.ID), muted(template.Version)),

@@ -34,6 +34,9 @@ package struct ServiceCopy {
             restartPolicy: original.taskTemplate.restartPolicy, placement: original.taskTemplate.placement)
         task.containerSpec?.mounts = mounts.isEmpty ? nil : mounts
         task.containerSpec?.labels = copiedLabels(from: original.taskTemplate.containerSpec?.labels)
+        // They have the passwords of another stack.
+        let connected = Set(original.connectedVariables.map(\.variable))
+        task.containerSpec?.secrets?.removeAll { $0.file?.variable.map(connected.contains) == true }
         var labels = copiedLabels(from: original.labels)
         if let group = original.group {
             labels[group.label] = main.flatMap { names[$0] }

@@ -162,6 +162,9 @@ struct StackCopy {
     /// Why a service cannot run in isolation; nil if it can.
     private func obstacle(to service: Service) -> String? {
         if service.spec.group != nil, main(of: service) == nil { return "its main service is not in the stack" }
+        if drill.keptName == nil, let provider = service.spec.connectedVariables.first?.provider {
+            return "it needs the stack \(provider)"
+        }
         // A check shows whether the database works on such files.
         if let database = databases[service.id], let problem = database.problem,
             drill.keptName != nil || service.spec.backupCheck == nil

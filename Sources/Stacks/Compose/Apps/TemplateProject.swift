@@ -70,7 +70,7 @@ package struct TemplateProject {
             let value = try values.value(of: entry, isVariable: false)
             environment[entry.name] = choices.variables[entry.name]?.value == value ? value : secure.secured(value)
         }
-        var contents: [String: String] = [:]
+        var contents = template.files ?? [:]
         for (path, text) in settings.files {
             contents["files/" + path] = secure.secured(try values.expand(text, named: path, in: .file))
         }

@@ -9,6 +9,8 @@ public struct ProjectSources {
     public var folder: String
     /// The values that no service may show. A variable that contains one becomes a secret.
     public var hiddenValues: [String] = []
+    /// The stack's connections to other stacks.
+    package var connections: [StackConnection] = []
     /// Whether these secrets share one slow digest for each value. Stacks from earlier versions have one for each secret.
     public var sharesDigests = false
     /// For the lines of a generated Compose file, the places that messages name instead.

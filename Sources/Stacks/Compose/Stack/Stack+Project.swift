@@ -44,9 +44,11 @@ extension Stack {
             usedNetworks.formUnion(conversion.networks)
             notices += conversion.notices
         }
+        let joined = sources.connections.filter { $0.apply(to: &found) }.map(\.network)
+        let hidden = sources.hiddenValues + sources.connections.flatMap(\.values.values)
         for index in found.indices {
             found[index].position = index
-            try files.hide(sources.hiddenValues, in: &found[index])
+            try files.hide(hidden, in: &found[index])
         }
         Self.addAliases(ofLinksAmong: &found, settings)
         try Self.checkNames(of: found)
@@ -62,6 +64,10 @@ extension Stack {
         places = files.places
         for key in usedNetworks.sorted() {
             networks.append(try network(key, settings["networks"]?.fields?[key], names))
+        }
+        for name in joined where !networks.contains(where: { $0.name == name }) {
+            networks.append(StackNetwork(name: name))
+            networks[networks.count - 1].isExternal = true
         }
         self.files = files.used
         notices += files.notices

@@ -6,6 +6,7 @@ import Platform
 import Synchronization
 
 /// A manager's copy of the cluster's templates: `/cluster/templates`. It is fetched when somebody asks, and again after an hour.
+/// With `built-in=1`, the routes read the templates that come with Martlet instead.
 final class TemplateCache: Sendable {
     private static let life: Duration = .seconds(3_600)
 
@@ -33,6 +34,10 @@ final class TemplateCache: Sendable {
         _ request: HTTPRequest, _ host: GitHost, _ body: @escaping @Sendable (TemplateFolder) throws -> Value
     ) async throws -> Value {
         do {
+            if request.query.flag("built-in") {
+                let work = "\(host.directory)/work/\(Identifier.randomHex(bytes: 6))"
+                return try await runOnThread(named: "templates") { try TemplateFolder.withBuiltIn(in: work, body) }
+            }
             let address = try await host.engine(as: .daemon).fetch(AppSettings.self, ["cluster", "apps"]).templates
             // No stack has this name.
             return try await host.afterOthers("/templates") {

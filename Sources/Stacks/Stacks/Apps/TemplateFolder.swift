@@ -28,6 +28,8 @@ package struct TemplateFolder: Sendable {
         static let templates = 10_000
         /// A release keeps both texts.
         static let textBytes = 400 << 10
+        /// The entries below `files`, which may have `textBytes` together.
+        static let files = 200
         static let logoBytes = 1 << 20
         static let descriptionCharacters = 500
     }
@@ -38,8 +40,11 @@ package struct TemplateFolder: Sendable {
     ]
 
     private let root: String
+    private let isBuiltIn: Bool
 
-    package init(at path: String) throws {
+    /// - Parameter isBuiltIn: whether it has the templates that come with Martlet.
+    package init(at path: String, isBuiltIn: Bool = false) throws {
+        self.isBuiltIn = isBuiltIn
         guard let folder = Files.resolved(path), Files.isDirectory(folder) else {
             throw Failure("the templates at \(path) are neither a folder nor a git address")
         }
@@ -78,7 +83,35 @@ package struct TemplateFolder: Sendable {
                 throw Failure("\(name) of the template \(id) cannot be read: \(error)")
             }
         }
-        return AppTemplate(summary(of: id), settings: texts[0], compose: texts[1])
+        var template = AppTemplate(summary(of: id), settings: texts[0], compose: texts[1])
+        do { template.files = try files(of: id) } catch {
+            throw Failure("the files of the template \(id) cannot be read: \(error)")
+        }
+        return template
+    }
+
+    /// See `AppTemplate.files`.
+    private func files(of id: String) throws -> [String: String]? {
+        var texts: [String: String] = [:]
+        var pending = Files.isDirectory("\(root)/\(id)/files") ? ["files"] : []
+        var (entries, bytes) = (0, 0)
+        while let path = pending.popLast() {
+            if Files.isDirectory("\(root)/\(id)/\(path)") {
+                pending += try Files.list("\(root)/\(id)/\(path)").map { "\(path)/\($0)" }
+            } else {
+                let content = try read(path, of: id, limit: Limits.textBytes)
+                guard let text = String(validating: content, as: UTF8.self) else {
+                    throw Failure("\(Terminal.harmless(path)) is not UTF-8 text")
+                }
+                texts[path] = text
+                bytes += content.count
+            }
+            entries += 1
+            guard entries <= Limits.files, bytes <= Limits.textBytes else {
+                throw Failure("there can be up to \(Limits.files) files with \(Limits.textBytes >> 10) KiB in all")
+            }
+        }
+        return texts.isEmpty ? nil : texts
     }
 
     /// Nil if the template has no picture of a known type.
@@ -117,6 +150,7 @@ package struct TemplateFolder: Sendable {
         summary.version = meta?.version.map(shown)
         summary.description = meta?.description.map(shown)
         summary.tags = meta?.tags?.prefix(20).map(shown)
+        summary.isBuiltIn = isBuiltIn ? true : nil
         return summary
     }
 }

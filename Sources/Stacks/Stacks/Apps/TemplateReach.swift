@@ -7,8 +7,12 @@ import Platform
 package enum TemplateReach {
     /// One sentence for each request, sorted by the services.
     ///
-    /// - Parameter chosen: the labels that the installation has added, by the names of the services in the file.
-    package static func requests(of stack: Stack, chosen: [String: [String: String]]) -> [String] {
+    /// - Parameters:
+    ///   - chosen: the labels that the installation has added, by the names of the services in the file.
+    ///   - isBuiltIn: whether the template comes with Martlet. Its builds need no agreement.
+    package static func requests(of stack: Stack, chosen: [String: [String: String]], isBuiltIn: Bool = false)
+        -> [String]
+    {
         stack.services.sorted { $0.key < $1.key }.flatMap { service in
             var spec = service.spec
             spec.taskTemplate.containerSpec?.mounts?.removeAll { stack.relativeSources[$0.source ?? ""] != nil }
@@ -20,7 +24,7 @@ package enum TemplateReach {
                 + service.portRanges.map {
                     "opens a port from \($0.published.lowerBound) to \($0.published.upperBound)"
                 }
-            let build = service.build.map { build in
+            let build = (isBuiltIn ? nil : service.build).map { build in
                 "builds the image \(([build.image] + build.tags).joined(separator: ", ")) from "
                     + (build.context.hasPrefix(bytes: "/") ? "the template's files" : build.context)
             }

@@ -43,13 +43,16 @@ package struct StackDefinition: Sendable {
         }
         var sources = sources
         sources.sharesDigests = settings?.sharesDigests == true
+        if let record = settings?.stack { sources.connections = try StackConnection.all(in: record) }
         stack = try Stack(name, of: project, from: sources)
         let replaced = given.files(replacedIn: project, of: name, from: sources)
         let kept = given.externalizing(replaced + stack.files)
         overridden = override?.compare(kept, withFile: withFile, result: project.externalizing(stack.files)) ?? []
         if !tracksVariables { override?.reduceToEarlierFormat() }
         self.override = override
-        overrideVariableNames = project.overrideVariableNames
+        // Like the override, connections always have the current values of their variables.
+        overrideVariableNames = project.overrideVariableNames.union(
+            sources.connections.flatMap { $0.variables + [StackConnection.listVariable] })
         variableNames = overrideVariableNames
         source = StackSource(
             project: kept.text, projectPaths: stack.relativeSources.keys.sorted(),

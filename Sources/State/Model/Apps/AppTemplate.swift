@@ -8,6 +8,8 @@ public struct AppTemplate: Codable, Sendable, Equatable {
         public var version: String?
         public var description: String?
         public var tags: [String]?
+        /// True for a template that comes with Martlet.
+        public var isBuiltIn: Bool?
 
         public init(id: String) { self.id = id }
 
@@ -17,6 +19,7 @@ public struct AppTemplate: Codable, Sendable, Equatable {
             case version = "Version"
             case description = "Description"
             case tags = "Tags"
+            case isBuiltIn = "BuiltIn"
         }
     }
 
@@ -28,6 +31,8 @@ public struct AppTemplate: Codable, Sendable, Equatable {
     public var settings: String
     /// The text of `composeFile`.
     public var compose: String
+    /// The texts in its directory `files`, by their paths from the template's directory; nil if it has none.
+    public var files: [String: String]?
 
     public init(_ summary: Summary, settings: String, compose: String) {
         self.summary = summary
@@ -39,5 +44,6 @@ public struct AppTemplate: Codable, Sendable, Equatable {
         case summary = "Summary"
         case settings = "Settings"
         case compose = "Compose"
+        case files = "Files"
     }
 }

@@ -14,6 +14,8 @@ extension SettingTable {
         martlet.ports.spread
         """: .harmless,
         "martlet.backup.command martlet.backup.check martlet.backup.load": .init(.runsCommand),
+        // The commands of `clusterctl app` run these, or deploy what they say.
+        "martlet.action.*": .init(.runsCommand, preview: .drop),
         // It names the variables that a run may be given.
         "martlet.job.parameters": .init(.runsCommand),
         // The node runs these checks and the handover in the containers.

@@ -51,10 +51,7 @@ enum AppInstall: Command {
     private static func checkIsNew(_ application: Application, _ session: Session) async throws {
         let name = application.name
         let releases = try await session.engine.releases(of: name)
-        let isRepeated =
-            !releases.isEmpty
-            && releases.lastComplete == nil && releases.allSatisfy { $0.template == application.template.summary.id }
-        guard !isRepeated else { return }
+        guard !releases.areAttempts(toInstall: application.template) else { return }
         guard releases.isEmpty, try await session.engine.services(inStack: name).isEmpty else {
             throw Failure(
                 "the stack \(name) exists",
@@ -98,5 +95,12 @@ enum AppInstall: Command {
             )
         }
         for address in project.addresses.reversed() { console.line(address) }
+    }
+}
+
+extension [StackRelease] {
+    /// Whether they are only installations of this template, none of which has completed.
+    func areAttempts(toInstall template: AppTemplate) -> Bool {
+        !isEmpty && lastComplete == nil && allSatisfy { $0.template == template.summary.id }
     }
 }

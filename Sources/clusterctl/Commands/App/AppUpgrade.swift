@@ -31,7 +31,7 @@ enum AppUpgrade: Command {
         if !arguments.flag("plan") { try await session.awaitReleases(of: arguments.positionals[0], arguments) }
         let former = try await Application(installedAs: arguments.positionals[0], session)
         let source = TemplateSourceOption(arguments: arguments, session: session, origin: former.origin)
-        let template = try await source.template(former.template.summary.id, isFresh: true)
+        let template = try await source.newest(of: former.template.summary)
         let application = try Application(template, former.settings, arguments, after: former, session)
         let versions = [former.template, template].map { $0.summary.version ?? "unknown" }
         let step = versions[0] == versions[1] ? "" : ", from version \(versions[0]) to \(versions[1])"

@@ -32,16 +32,18 @@ struct Application {
     /// - Parameters:
     ///   - arguments: with `options`, and perhaps `--domain`.
     ///   - former: the application that it replaces.
+    ///   - copied: variables of another stack, which take the place of the stored ones.
     init(
         _ template: AppTemplate, _ settings: PushSettings, _ arguments: Arguments, after former: Application? = nil,
-        _ session: Session
+        copying copied: [String: StackSettings.Variable]? = nil, _ session: Session
     ) throws {
         guard let listeners = settings.listeners else {
             throw Failure("the managers cannot keep an application yet", hint: "Upgrade all managers first.")
         }
-        let given = try Self.variables(arguments, over: settings.stack.variables)
+        let variables = copied ?? settings.stack.variables
+        let given = try Self.variables(arguments, over: variables)
         var choices = TemplateProject.Choices(
-            stack: settings.stack.id, variables: settings.stack.variables.merging(given) { $1 }, at: session.now)
+            stack: settings.stack.id, variables: variables.merging(given) { $1 }, at: session.now)
         choices.domain = arguments.value("domain")?.lowercased()
         choices.defaultDomain = settings.cluster.host(of: settings.stack.id)
         choices.httpsPort = listeners.httpsPort
@@ -108,7 +110,9 @@ struct Application {
     }
 
     /// What its services ask for beyond their stack.
-    func requests(of stack: Stack) -> [String] { TemplateReach.requests(of: stack, chosen: project.labels) }
+    func requests(of stack: Stack) -> [String] {
+        TemplateReach.requests(of: stack, chosen: project.labels, isBuiltIn: template.summary.isBuiltIn == true)
+    }
 
     /// The deployment of its definition. It keeps what users have changed by hand.
     ///

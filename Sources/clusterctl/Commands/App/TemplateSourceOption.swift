@@ -5,7 +5,7 @@ import Model
 import Platform
 import Stacks
 
-/// The templates that a command reads: those of `--templates`, or else those of the cluster.
+/// The templates that a command reads: those of `--templates`, or else the built-in ones and those of the cluster.
 struct TemplateSourceOption {
     static let option = Syntax.Option.value(
         "templates", "WHERE", "A git address or a folder with templates (default those of 'clusterctl app configure')")
@@ -20,11 +20,35 @@ struct TemplateSourceOption {
         arguments.value("templates").map { Files.resolved($0) ?? PrivateURL($0).description }
     }
 
-    func summaries() async throws -> [AppTemplate.Summary] { try await read([]) { try $0.summaries() } }
+    /// The built-in templates come first, and hide others of the same name.
+    func summaries() async throws -> [AppTemplate.Summary] {
+        let builtIn = try await builtInSummaries()
+        do {
+            let others: [AppTemplate.Summary] = try await read([]) { try $0.summaries() }
+            return builtIn + others.filter { other in !builtIn.contains { $0.id == other.id } }
+        } catch let error as EngineError where !builtIn.isEmpty {
+            session.console.warn(of: ["only the built-in templates are listed: \(error.plainMessage)"])
+            return builtIn
+        }
+    }
 
-    /// - Parameter isFresh: whether the manager has to fetch its copy again.
-    func template(_ id: String, isFresh: Bool = false) async throws -> AppTemplate {
-        try await read([id], query: isFresh ? [("fresh", "1")] : []) { try $0.template(id) }
+    func template(_ id: String) async throws -> AppTemplate {
+        let isBuiltIn = try await builtInSummaries().contains { $0.id == id }
+        return try await read([id], query: isBuiltIn ? [("built-in", "1")] : []) { try $0.template(id) }
+    }
+
+    /// The newest version of a template. A built-in template never replaces one of the same name from the catalog.
+    func newest(of former: AppTemplate.Summary) async throws -> AppTemplate {
+        try await read([former.id], query: [(former.isBuiltIn == true ? "built-in" : "fresh", "1")]) {
+            try $0.template(former.id)
+        }
+    }
+
+    private func builtInSummaries() async throws -> [AppTemplate.Summary] {
+        guard arguments.value("templates") ?? origin == nil else { return [] }
+        // Earlier managers ignore the query.
+        let listed: [AppTemplate.Summary] = try await read([], query: [("built-in", "1")]) { try $0.summaries() }
+        return listed.filter { $0.isBuiltIn == true }
     }
 
     /// Another user may have recorded the origin. A manager that runs the command for the dashboard must not open its own files for it.

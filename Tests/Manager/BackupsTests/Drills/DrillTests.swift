@@ -208,6 +208,26 @@ import Testing
         #expect(drill.result == .partial && drill.notes.first?.hasPrefix("shop_db is only restored, because") == true)
     }
 
+    @Test func serviceThatIsConnectedToAnotherStackIsOnlyRestored() throws {
+        var cluster = try shop(labels: [StackLabel.connections: "pg:DATABASE_URL"])
+        let drill = try cluster.drill()
+        #expect(drill.result == .partial && drill.notes.first?.contains("it needs the stack pg") == true)
+    }
+
+    @Test func copyLacksTheSecretVariablesOfConnections() throws {
+        var cluster = try shop(labels: [StackLabel.connections: "pg:DATABASE_URL"])
+        let id = try cluster.drill(until: .restoring).id
+        let drill = try #require(cluster.snapshot.get(Drill.self, id))
+        var service = try #require(cluster.snapshot.named(Service.self, "shop_db").first)
+        service.spec.taskTemplate.containerSpec?.secrets = ["DATABASE_URL", "KEY"].map { name in
+            var file = FileReference.File(name: "", uid: "0", gid: "0", mode: 0o444)
+            file.variable = name
+            return FileReference(secretID: name, secretName: name, file: file)
+        }
+        let copy = ServiceCopy(drill: drill, names: [:]).spec(of: service, mounts: [], networks: [], main: nil)
+        #expect(copy.taskTemplate.containerSpec?.secrets?.map(\.name) == ["KEY"])
+    }
+
     @Test func teamDoesNotGetTheBackupOfAVolumeThatItMayNotMount() throws {
         var cluster = try shop()
         try cluster.deploy("shop_spy", [data], labels: check) { $0.taskTemplate.containerSpec?.args = ["spy"] }

@@ -48,7 +48,15 @@ enum StackRun: Command {
         var spec = try await service(arguments, session).forOneTimeCommand(
             suffix: String(Identifier.random().prefix(6)))
         try spec.taskTemplate.containerSpec?.setCommand(arguments, hasTerminal: hasTerminal)
-        let deadline = ContinuousClock.now + (try ConvergenceWait.timeout(arguments) ?? ConvergenceWatch.defaultTimeout)
+        try await execute(spec, hasTerminal: hasTerminal, timeout: ConvergenceWait.timeout(arguments), session)
+    }
+
+    /// Creates the service of a one-time command, runs it with the session's input and output, and removes it.
+    ///
+    /// - Parameter timeout: for preparing the container; nil for the default.
+    /// - Throws: `ProgramExit` if the command fails.
+    static func execute(_ spec: ServiceSpec, hasTerminal: Bool, timeout: Duration?, _ session: Session) async throws {
+        let deadline = ContinuousClock.now + (timeout ?? ConvergenceWatch.defaultTimeout)
         let id = try await session.engine.fetch(
             Created.self, ["services", "create"], method: .post, json: spec, headers: await spec.imageLogin(session)
         ).id

@@ -16,6 +16,8 @@ struct VariableChange {
     let releases: [StackRelease]
     let arguments: Arguments
     let session: Session
+    /// Whether it deploys even if the variables are stored already, which completes a command that was interrupted.
+    var isForced = false
 
     private var isReleased: Bool { !arguments.flag("previews") && !arguments.flag("no-release") }
     /// Whether the kept source of a stack from files gets the variables. Commits and templates are read again instead.
@@ -31,7 +33,7 @@ struct VariableChange {
         try edit(&edited)
         let changesOverride = edited.override != former.override || !receivers.isEmpty
         let isDue = arguments.flag("apply") && (former.variableStatuses == nil || !former.pendingVariables.isEmpty)
-        guard changesOverride || edited.stack != former.stack || isDue else {
+        guard changesOverride || edited.stack != former.stack || isDue || isForced else {
             session.console.line("The variables of \(stack) are as they were")
             return await StackEnv.warnOfPending(in: former, session)
         }
@@ -127,6 +129,8 @@ struct VariableChange {
                 settings[keyPath: path][name] ?? (releases.followTemplate ? TemplateProject.variable(name, value) : nil)
             var variable = StackSettings.Variable(value, isSecret: arguments.flag("secret") || former?.isSecret == true)
             variable.asVariable = arguments.flag("as-variable") ? true : former?.asVariable
+            // It has no password, and its value would be hidden wherever it occurs.
+            if name == StackConnection.listVariable { variable = .init(value, isSecret: false) }
             // Files such as .env have many empty values, and a secret cannot be empty.
             settings[keyPath: path][name] =
                 value.isEmpty && arguments.flag("env-file") ? .init("", isSecret: false) : variable

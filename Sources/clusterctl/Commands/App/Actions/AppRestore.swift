@@ -1,0 +1,101 @@
+import APIClient
+import Compose
+import HTTP
+import Model
+import Platform
+import Stacks
+
+/// Installs a provider's template again, with variables that make it start from the provider's archive.
+enum AppRestore: Command {
+    static let syntax = Syntax(
+        path: ["app", "restore"], summary: "Restore a database from its archive into a new stack",
+        positionals: [.init("STACK", "The stack whose archive is read. It keeps running, or may be down")],
+        options: [
+            .value("as", "STACK", "Name of the new stack"),
+            .value("time", "WHEN", "Restore up to a time, such as 10m (ago) or 2026-11-23T18:00:05Z (default the end)"),
+            .repeated("set", "NAME=VALUE", "Variable that differs from that of STACK"),
+            .value("timeout", "DURATION", "How long to wait (default 1h)"),
+            .flag("yes", short: "y", "Allow the ports and the access to nodes that the template asks for"),
+        ], notes: ["No application uses the new stack until you run 'clusterctl app switch'."],
+        examples: [.init("clusterctl app restore postgres --as restored --time 10m", "The data of ten minutes ago")])
+
+    /// Begins the names of the variables that describe the source.
+    private static let prefix = "RESTORE_"
+
+    static func run(_ given: Arguments, in session: Session) async throws {
+        var arguments = given
+        arguments.values["timeout"] = [given.value("timeout") ?? "1h"]
+        guard let name = arguments.value("as") else { throw arguments.usage("missing option --as STACK") }
+        try StackFileArguments.checkName(name)
+        let time = try time(arguments, now: session.now)
+        let source = try await Application(installedAs: arguments.positionals[0], session)
+        let provider = try await Provider(source.name, with: .restore, session)
+        let settings = try await session.engine.settings(of: name)
+        var variables = try await variables(of: source, provider, for: name, at: time)
+        if try await session.engine.releases(of: name).areAttempts(toInstall: source.template) {
+            let stored = settings.stack.variables
+            guard ["STACK", "TIME"].allSatisfy({ stored[prefix + $0] == variables[prefix + $0] }) else {
+                throw Failure(
+                    "\(name) has begun with another source or time",
+                    hint: "Choose another name, or remove it with 'clusterctl stack rm --volumes \(name)'.")
+            }
+            variables = stored
+        } else {
+            try await checkIsUnused(name, session)
+        }
+        var application = try Application(source.template, settings, arguments, copying: variables, session)
+        application.origin = source.origin
+        if source.settings.override?.isEmpty == false {
+            session.console.warn(of: ["\(name) does not get the override of \(source.name)"])
+        }
+        session.console.line("Restoring \(source.name) up to \(time.isEmpty ? "the end of its archive" : time)")
+        session.console.line("'clusterctl stack ps \(name)' shows its state meanwhile")
+        try await application.withDefinition { [application, arguments] definition in
+            try await arguments.agree(to: application.requests(of: definition.stack), in: session)
+            let deployment = try await application.deployment(
+                of: definition, reason: "restore of \(source.name)", arguments, session)
+            try await application.run(deployment, session)
+        }
+        // While the new stack is on the source's network, the source cannot be removed.
+        let restored = try await ClientStack(name, session)
+        if !restored.connections.isEmpty { try await restored.remove(restored.connections, arguments) }
+        session.console.line(
+            "\(name) is ready. Run 'clusterctl app switch \(source.name) \(name)' to move the applications to it")
+    }
+
+    /// RFC 3339 in UTC with whole seconds; empty without `--time`.
+    private static func time(_ arguments: Arguments, now: Timestamp) throws -> String {
+        guard let text = arguments.value("time") else { return "" }
+        let instant = try LogQuery.instant(text, now: now, arguments, option: "time")
+        guard instant <= now, instant.seconds > 0 else { throw arguments.invalid("time", text, "in the past") }
+        return "\(Timestamp(seconds: instant.seconds))"
+    }
+
+    /// The source's variables, without those that describe its own restore or that the template must generate again.
+    private static func variables(of source: Application, _ provider: Provider, for name: String, at time: String)
+        async throws -> [String: StackSettings.Variable]
+    {
+        var variables = source.project.variables.filter { !$0.key.hasPrefix(bytes: prefix) }
+        for renewed in (provider[.restore] ?? "").split(byte: ",").map({ String($0).trimmed }) {
+            let previous = variables.removeValue(forKey: renewed)
+            variables[prefix + renewed] = previous
+        }
+        variables[prefix + "STACK"] = .init(source.name, isSecret: false)
+        variables[prefix + "TIME"] = .init(time, isSecret: false)
+        variables[StackConnection.listVariable] = nil
+        if provider[.restoreNetwork] == "true" {
+            var connection = StackConnection(client: name, provider: source.name, name: name, variable: nil)
+            connection.network = try await provider.network()
+            variables[StackConnection.listVariable] = .init(try StackConnection.text(of: [connection]), isSecret: false)
+        }
+        return variables
+    }
+
+    /// With the volumes of an earlier stack, the new one would start on their data and restore nothing.
+    private static func checkIsUnused(_ name: String, _ session: Session) async throws {
+        let volumes = try await session.engine.fetch([VolumeSummary].self, ["cluster", "volumes"])
+        guard try await session.engine.services(inStack: name).isEmpty,
+            !volumes.contains(where: { $0.labels?[StackLabel.name] == name })
+        else { throw Failure("the stack \(name) or its volumes exist", hint: "Choose another name with --as.") }
+    }
+}

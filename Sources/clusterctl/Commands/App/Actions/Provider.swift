@@ -1,0 +1,150 @@
+import APIClient
+import Compose
+import DockerAPI
+import Model
+import Platform
+import Stacks
+
+/// A stack that other stacks connect to, such as a database. The labels of one of its services declare the commands that do the work.
+struct Provider {
+    /// The labels. The first three are commands for the shell, which read and print JSON.
+    enum Action: String {
+        case connect = "martlet.action.connect"
+        case disconnect = "martlet.action.disconnect"
+        case importData = "martlet.action.import"
+        /// The variables that a restored stack generates again.
+        case restore = "martlet.action.restore"
+        /// Whether a restored stack joins the network of its source until it is ready.
+        case restoreNetwork = "martlet.action.restore.network"
+    }
+
+    private struct Connected: Decodable {
+        let variables: [String: String]
+
+        enum CodingKeys: String, CodingKey { case variables = "Variables" }
+    }
+
+    private static let mostVariables = 16
+
+    let stack: String
+    let service: Service
+    private let session: Session
+
+    /// - Throws: `Failure` unless exactly one service of the stack has the action.
+    init(_ stack: String, with action: Action, _ session: Session) async throws {
+        let services = try await StackServiceNames.load(stack, session).map(\.value)
+            .filter { $0.spec.labels?[action.rawValue] != nil }
+        guard services.count == 1 else {
+            throw Failure(
+                "the stack \(stack) does not support this command",
+                hint: "Exactly one of its services must have the label \(action.rawValue), as in the template postgres."
+            )
+        }
+        self.stack = stack
+        service = services[0]
+        self.session = session
+    }
+
+    /// The value of a label; nil if the service lacks it.
+    subscript(action: Action) -> String? { service.spec.labels?[action.rawValue] }
+
+    /// The name of the network that clients join.
+    func network() async throws -> String {
+        guard let id = service.spec.attachedNetworks.first?.target, !NetworkAttachmentConfig.predefined.contains(id),
+            let name = try await session.engine.fetch(JSONValue.self, ["networks", id])["Name"]?.text
+        else { throw Failure("\(service.name ?? stack) is on no network that other stacks can join") }
+        return name
+    }
+
+    /// Has the provider create the client's account, or enable it again. It changes nothing in the client.
+    ///
+    /// - Returns: the connection with this provider's network and values.
+    func connect(_ given: StackConnection) async throws -> StackConnection {
+        var connection = given
+        connection.provider = stack
+        connection.network = try await network()
+        let output = try await runInLeader(.connect, request(for: given))
+        guard let values = try? JSON.decode(Connected.self, from: output).variables,
+            values[given.variable ?? ""] != nil, values.count <= Self.mostVariables, !values.values.contains(""),
+            values.keys.allSatisfy(ClientStack.isFreeName)
+        else {
+            throw Failure(
+                "\(Action.connect.rawValue) of \(stack) has printed an invalid result",
+                hint: "It must print a JSON object whose Variables include \(given.variable ?? "").")
+        }
+        connection.values = values
+        connection.variables = values.keys.sorted()
+        return connection
+    }
+
+    /// Has the provider refuse the client's account and close its sessions.
+    func disconnect(_ connection: StackConnection) async throws {
+        _ = try await runInLeader(.disconnect, request(for: connection))
+    }
+
+    /// The input of an action.
+    func request(for connection: StackConnection) -> [String: JSONValue] {
+        [
+            "Stack": .string(stack), "Host": .string(service.name ?? ""), "Client": .string(connection.client),
+            "Name": .string(connection.name), "Variable": .string(connection.variable ?? ""),
+            // One provider must not learn the passwords of another.
+            "Previous": .object(connection.provider == stack ? connection.values.mapValues(JSONValue.string) : [:]),
+        ]
+    }
+
+    /// The container of the leader, or of the first task if the service has no leader check; nil if none runs.
+    func leader() async throws -> String? {
+        let tasks = try await session.runningTasks(of: service)
+        guard service.spec.labels?[TaskChecks.leaderLabel] != nil else {
+            return tasks.first?.status.containerStatus?.containerID
+        }
+        // The caller may lack the permission to list nodes. The newest claim counts then.
+        let nodes = (try? await session.engine.nodes()) ?? []
+        let leader =
+            nodes.isEmpty
+            ? tasks.filter(\.hasValidClaim).max { $0.leadership?.term ?? 0 < $1.leadership?.term ?? 0 }
+            : ClusterTask.leader(among: tasks) { id in nodes.first { $0.id == id }?.status }
+        return leader?.status.containerStatus?.containerID
+    }
+
+    /// Runs an action in a one-time task without the service's volumes.
+    ///
+    /// - Parameter networks: further networks of the task, by their IDs.
+    func runInNewTask(_ action: Action, _ input: [String: JSONValue], joining networks: [String]) async throws
+        -> [UInt8]
+    {
+        var spec = try service.spec.forOneTimeCommand(suffix: String(Identifier.random().prefix(6)))
+        let added = networks.filter { id in !spec.attachedNetworks.contains { $0.target == id } }
+        spec.taskTemplate.networks = spec.attachedNetworks + added.map { NetworkAttachmentConfig(target: $0) }
+        spec.taskTemplate.resources?.reservations = nil
+        spec.taskTemplate.containerSpec?.mounts = nil
+        spec.taskTemplate.containerSpec?.command = try command(action)
+        spec.taskTemplate.containerSpec?.args = nil
+        spec.taskTemplate.containerSpec?.tty = false
+        spec.taskTemplate.containerSpec?.openStdin = true
+        return try await session.output(of: "\(action.rawValue) of \(stack)", input: Self.line(input)) {
+            try await StackRun.execute(spec, hasTerminal: false, timeout: nil, $0)
+        }
+    }
+
+    private func runInLeader(_ action: Action, _ input: [String: JSONValue]) async throws -> [UInt8] {
+        guard let container = try await leader() else {
+            throw Failure(
+                "\(service.name ?? stack) has no running leader", hint: "Run 'clusterctl stack ps \(stack)' to see why."
+            )
+        }
+        return try await session.output(
+            of: "\(action.rawValue) of \(stack)", running: command(action), in: container, input: Self.line(input))
+    }
+
+    private func command(_ action: Action) throws -> [String] {
+        guard let text = self[action] else {
+            throw Failure("\(service.name ?? stack) lacks the label \(action.rawValue)")
+        }
+        return ["/bin/sh", "-c", text]
+    }
+
+    private static func line(_ input: [String: JSONValue]) throws -> [UInt8] {
+        try JSON.encode(JSONValue.object(input)) + Array("\n".utf8)
+    }
+}
