@@ -78,6 +78,7 @@ extension Story {
         Story("policies", seconds: 40, needs: "docker", "python3", "nft"),
         Story("power-loss", seconds: 35, needs: "strace", "python3"),
         Story("engine-api", seconds: 30, needs: "docker", "python3"),
+        Story("reports", seconds: 20, needs: "restic"),
         Story("swarm-api", seconds: 25, needs: "docker", "dig"),
         Story("preview-data", seconds: 50, needs: "git", "haproxy", "restic", "btrfs", "openssl"),
         Story("project-data", seconds: 25),

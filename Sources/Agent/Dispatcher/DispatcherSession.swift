@@ -253,6 +253,9 @@ public actor DispatcherSession {
             if session.level ?? 0 >= DispatchLevel.identities {
                 group.addTask { [worker] in try await worker.requestIdentityTokens(over: connection) }
             }
+            if session.level ?? 0 >= DispatchLevel.taskReports {
+                group.addTask { [worker] in try await worker.sendReports(over: connection) }
+            }
             if features.contains(.usage) {
                 group.addTask { [worker, jitter] in
                     var meter = UsageMeter(worker, jitter: jitter)

@@ -21,6 +21,10 @@ extension Worker {
             // Ends with the container.
             Task { await repeatCheck(check, of: task.id) { .leaderCheck(claim: $0 == nil ? $1 : nil) } }
         }
+        if let report = task.spec.checks?.report {
+            // Ends with the container.
+            Task { await repeatReport(report, of: task.id) }
+        }
     }
 
     /// - Parameter event: makes the event from a result, and from the challenge that was known before the attempt.

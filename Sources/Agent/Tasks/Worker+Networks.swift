@@ -25,7 +25,7 @@ extension Worker {
         let hasFailed =
             (machine.hasStoppedServing || machine.restarts.count > 0)
             && networkState.networks.contains { $0.endpoints.contains { $0.isReady && $0.taskID == taskID } }
-        guard hasFailed || machine.task.spec.checks != nil && machine.status.state >= .running else { return }
+        guard hasFailed || machine.task.spec.hasTrafficChecks && machine.status.state >= .running else { return }
         isWithdrawalPending = true
         // Ends when the state is applied. Tasks that fail before it begins share it.
         Task {

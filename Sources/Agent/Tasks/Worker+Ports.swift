@@ -137,7 +137,7 @@ extension Worker {
 extension ClusterTask {
     /// A member of its group may have the port, and starts only once this task runs. A task with checks may keep its port closed
     /// until it is ready or leads.
-    var awaitsPorts: Bool { routing != nil && neededMembers == nil && spec.checks == nil }
+    var awaitsPorts: Bool { routing != nil && neededMembers == nil && !spec.hasTrafficChecks }
 }
 
 extension TaskStatus {

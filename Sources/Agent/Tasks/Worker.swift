@@ -37,6 +37,11 @@ public actor Worker {
     var identities = IdentitySchedule()
     /// Wakes the loop that requests identity tokens.
     var identityChanges = Signal()
+    /// The last run of each task's report command, and its end in monotonic time.
+    var reportRuns: [String: (run: ReportRun, end: Duration)] = [:]
+    /// The IDs of the tasks whose entry in `reportRuns` has changed since it was sent.
+    var unsentReports: Set<String> = []
+    var reportChanges = Signal()
     var contact: ManagerContact
     var networkState = NetworkState()
     /// Revision of the network state that the node's kernel and names hold; nil if the last one could not be applied.
@@ -361,6 +366,7 @@ public actor Worker {
         machines[taskID] = nil
         unreported.forget(taskID)
         files.identityTokens[taskID] = nil
+        forgetReport(of: taskID)
         record { try store.remove(taskID) }
     }
 

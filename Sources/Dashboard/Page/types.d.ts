@@ -184,8 +184,13 @@ declare namespace Api {
   }
   interface DataPlace {
     Service: string; Path: string; Kind: string; Source?: string; Node?: string; Size?: number; Copies: string[];
-    LastBackup?: string; NotSaved?: string; LastDrill?: string; DrillResult?: string;
+    LastBackup?: string; NotSaved?: string; LastDrill?: string; DrillResult?: string; Archive?: Archive;
   }
+  interface Archive {
+    Service: string; State: string; Target?: string; Since?: string; Until?: string; Problem?: string;
+    LastDrill?: string; DrillResult?: string; DrillError?: string; Warning?: string;
+  }
+  interface TaskReport { ID: string; Note?: string; Problems: string[]; Failure?: string }
   interface VolumeOperation {
     ID: string; Kind: string; Volumes: string[]; Slots: string[]; Source: string; Target: string;
     Phase: 'waiting' | 'copying' | 'stopping' | 'finishing' | 'done' | 'failed';
@@ -201,7 +206,7 @@ declare namespace Api {
   }
   interface Backups {
     Settings?: { Enabled?: boolean; Target?: { URL?: string }; Schedule?: string; TimeZone?: string; WeeklyDrills?: boolean };
-    NextAt?: string; Backups: Backup[]; Steps: { Subject: string }[]; Warnings: string[];
+    NextAt?: string; Backups: Backup[]; Steps: { Subject: string }[]; Warnings: string[]; Archives?: Archive[];
   }
   interface Drill {
     ID: string; Stack: string; KeptAs?: string; BackupID?: string; Phase: string; Time: string; Result?: string;

@@ -24,6 +24,7 @@ public struct LeaderRoutes: Sendable {
         TaskRoutes.register(in: &self)
         JobRoutes.register(in: &self)
         ClusterUsageRoutes.register(in: &self)
+        TaskReportRoutes.register(in: &self)
         AuditRoute.register(in: &self)
         DiagnosisRoute.register(in: &self)
         NodeRoutes.register(in: &self)

@@ -277,6 +277,7 @@ package actor Dispatcher {
         case .volumes(let report): try await volumes.record(report, of: session.nodeID, isFirst: false)
         case .volumeActivity(let activity): volumes.note(activity, from: session.nodeID)
         case .usage(let report): usage.apply(report, from: session.nodeID)
+        case .taskReport(let taskID, let run): usage.note(run, of: taskID, from: session.nodeID, at: clock.wall)
         case .proxy(let report):
             proxies.note(report, from: session.nodeID)
             if !proxies.heldTasks.isEmpty { lookAtLeavingTasks() }

@@ -8,6 +8,7 @@ import { h } from '../ui/element.js';
 import { bytes } from '../ui/format.js';
 import { empty, facts, header, loaded, status, time, warnings } from '../ui/parts.js';
 import { table } from '../ui/table.js';
+import { archives } from './parts/archives.js';
 import { drills } from './parts/drills.js';
 
 /** @param {Api.Backups} listing */
@@ -27,7 +28,7 @@ export function backupsView() {
   const { value } = backups();
   return [header('Backups', { tools: value && backupTools(value) }), loaded(backups(), (listing) => {
     const { Settings, Backups } = listing;
-    if (!Settings) return backupFacts(listing);
+    if (!Settings) return [backupFacts(listing), archives(listing.Archives)];
     return [
       backupFacts(listing),
       table({
@@ -46,6 +47,7 @@ export function backupsView() {
         ],
       }),
       drills(Settings.WeeklyDrills),
+      archives(listing.Archives),
     ];
   })];
 }

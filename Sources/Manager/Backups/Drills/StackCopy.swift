@@ -85,6 +85,10 @@ struct StackCopy {
     // MARK: What is restored and started
 
     private mutating func noteGaps() throws(Refusal) {
+        for service in data.services where !service.spec.archivedPaths.isEmpty {
+            drill.notes.append("the data of \(service.name ?? service.id) is in its own archive, which is not restored")
+            drill.isPartial = true
+        }
         for record in data.missing {
             let place = "\(record.volume.shortName) of \(record.hostname)"
             guard record.createdAt >= data.backup.createdAt || drill.keptName != nil else {

@@ -8,12 +8,16 @@ package struct DataOverview {
     private let view: AccessView
     private let services: [Service]
     private let selection: BackupSelection
+    private let archives: ArchiveOverview?
 
     private var snapshot: Snapshot { view.snapshot }
 
-    /// - Parameter stack: nil for all services.
-    package init(_ view: AccessView, stack: String?) {
+    /// - Parameters:
+    ///   - stack: nil for all services.
+    ///   - archives: nil lists archived places as excluded.
+    package init(_ view: AccessView, stack: String?, archives: ArchiveOverview? = nil) {
         self.view = view
+        self.archives = archives
         services = view.all(Service.self).filter {
             !$0.spec.isOneTimeCommand && $0.spec.drillID == nil && $0.spec.stack == stack ?? $0.spec.stack
         }
@@ -83,6 +87,13 @@ package struct DataOverview {
         if place.lastBackup != nil, let drill = service.spec.stack.flatMap(snapshot.lastDrill) {
             place.lastDrill = drill.time
             place.drillResult = drill.result
+        }
+        if place.unsaved != nil, service.spec.archives(mountAt: path), let archive = archives?.status(of: service) {
+            place.archive = archive
+            place.unsaved = archive.problem
+            place.lastBackup = archive.until
+            place.lastDrill = archive.lastDrill
+            place.drillResult = archive.drillResult
         }
         return place
     }

@@ -1,5 +1,6 @@
 import Access
 import ControlAPI
+import Dispatcher
 import HTTP
 import Model
 import Planning
@@ -22,7 +23,9 @@ struct DataRoutes: VolumeRecordRoutes {
     }
 
     private func list() async throws -> HTTPResponse {
-        let overview = DataOverview(try api.view(for: request), stack: request.query["stack"])
+        let view = try api.view(for: request)
+        let archives = ArchiveOverview(view.snapshot, api.operations.usage.reports, at: api.now())
+        let overview = DataOverview(view, stack: request.query["stack"], archives: archives)
         return try .json(overview.places(written: await written(on: overview.nodeIDs)))
     }
 

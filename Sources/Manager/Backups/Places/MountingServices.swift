@@ -22,6 +22,9 @@ package struct MountingServices {
             service.spec.labels?[BackupLabel.exclude]?.split(byte: ",").map { String($0).trimmed } ?? []
         }
 
+        /// Whether the service archives the volume itself.
+        var isArchived: Bool { mounts.contains { service.spec.archives(mountAt: $0.target) } }
+
         /// Whether the service's labels say that the volume is backed up; nil if they say nothing.
         var backupChoice: Bool? {
             // A service that mounts only a part of a folder cannot exclude the rest.
@@ -32,7 +35,7 @@ package struct MountingServices {
                 let pieces = mount.target.split(byte: ",").map { String($0).trimmed.normalizedSource }
                 return listed.cut(bytes: "," + pieces.joined(separator: ",") + ",").after != nil
             }
-            return isListed ? false : flag(BackupLabel.include)
+            return isListed || isArchived ? false : flag(BackupLabel.include)
         }
 
         func flag(_ label: String) -> Bool? { service.spec.labels?[label].flatMap(Bool.init) }

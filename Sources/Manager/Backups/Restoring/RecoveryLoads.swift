@@ -40,7 +40,8 @@ package struct RecoveryLoads {
                 if isShared { place.state = .excluded }
             case .excluded:
                 place.state = .excluded
-                place.note = nil
+                let archiver = selection.services.uses(of: record).first(where: \.isArchived)?.service.name
+                place.note = archiver.map { "it starts empty. Restore the data from the archive of \($0)" }
             case .leftOut(let reason):
                 place.note = "the backup has left it out: \(reason)"
                 // A share, a device or a plugin keeps its data outside of the cluster, and is mounted again.

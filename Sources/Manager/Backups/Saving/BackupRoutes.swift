@@ -45,10 +45,13 @@ struct BackupRoutes: VolumeRecordRoutes {
 
     private func list(targetWarnings: [String] = []) async throws -> HTTPResponse {
         let overview = BackupOverview(snapshot: api.snapshot, now: api.now())
-        if case let view = try api.view(for: request), view.policy?.allows(.read, .volume) == false {
-            return try .json(overview.listing(for: view))
-        }
-        var listing = overview.listing
+        let view = try api.view(for: request)
+        let isLimited = view.policy?.allows(.read, .volume) == false
+        var listing = isLimited ? overview.listing(for: view) : overview.listing
+        let archives = view.all(Service.self).compactMap(
+            ArchiveOverview(view.snapshot, api.operations.usage.reports, at: api.now()).status(of:))
+        listing.archives = archives.isEmpty ? nil : archives.sorted { $0.service < $1.service }
+        guard !isLimited else { return try .json(listing) }
         listing.unsavedPlaces = overview.unsavedPlaces
         listing.targetWarnings = targetWarnings.isEmpty ? nil : targetWarnings
         let failover = await api.operations.failoverState()?.failover

@@ -48,7 +48,7 @@ package struct AlertLimit: Sendable {
     ]
     private static let serviceKinds: [Alert.Kind] = [
         .serviceDegraded, .serviceRestarting, .outOfMemory, .updateFailed, .jobFailed, .portTaken, .routeDown,
-        .routeErrors, .logMatch, .imageUnchecked,
+        .routeErrors, .logMatch, .imageUnchecked, .serviceProblem,
     ]
     private static let otherKinds: [Alert.Kind] = [
         .quorumAtRisk, .releaseFailed, .repositoryProblem, .backupFailed, .drillFailed, .copyTooOld, .volumeProblem,

@@ -66,7 +66,7 @@ extension ServiceSpec: ManagerFeatureUser {
             (isScaled, CommandLevel.workloads, "numbers of replicas that follow the load"),
             (labels?[JobParameters.label] != nil, CommandLevel.workloads, "jobs with parameters"),
             (hasStagedUpdates, CommandLevel.workloads, "canaries and blue-green updates"),
-            (hasCheckLabels, CommandLevel.taskChecks, "readiness checks and leader checks"),
+            (hasCheckLabels, CommandLevel.taskChecks, "readiness checks, leader checks and reports"),
             (group != nil, CommandLevel.workloads, "groups of services"),
             (labels?[PortAddresses.localLabel] != nil, CommandLevel.workloads, "ports on 127.0.0.1"),
             (labels?[PortAddresses.label] != nil, CommandLevel.addresses, "ports on single addresses"),

@@ -92,7 +92,7 @@ struct NetworkEndpoints: Sendable {
                 if follows { return .follower }
                 if task.spec.checks?.leader != nil { return .candidate }
             }
-            return !isReady && task.spec.checks != nil ? .unready : nil
+            return !isReady && task.spec.hasTrafficChecks ? .unready : nil
         }
 
         /// A share or a socket of the host does not count.

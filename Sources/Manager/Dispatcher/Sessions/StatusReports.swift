@@ -75,7 +75,7 @@ actor StatusReports {
         else { return }
         guard report.status.state >= task.status.state else {
             // Its node has restarted it without a manager, and its checks have to pass again.
-            guard task.spec.checks != nil, task.status.state == .running, report.status.awaitsHealth else { return }
+            guard task.spec.hasTrafficChecks, task.status.state == .running, report.status.awaitsHealth else { return }
             task.status.failedReadiness = report.status.failedReadiness
             task.status.leaderClaim = nil
             return transaction.putLast(task)

@@ -1,6 +1,7 @@
 import Balancing
 public import Model
 import Planning
+import Platform
 import Synchronization
 
 /// Usage of nodes and tasks, as last reported by their agents.
@@ -13,6 +14,8 @@ public struct UsageFigures: Sendable {
     fileprivate var nodes: [String: Entry] = [:]
     /// Why each service that is scaled automatically has the number of replicas that it has, by its ID.
     public fileprivate(set) var notes: [String: String] = [:]
+    /// What tasks have reported about themselves.
+    package fileprivate(set) var reports = TaskReports()
 
     public init() {}
 
@@ -50,8 +53,17 @@ package final class UsageBoard: Sendable {
         }
     }
 
+    func note(_ run: ReportRun?, of taskID: String, from nodeID: String, at now: Timestamp) {
+        state.withLock { $0.reports.note(run, of: taskID, from: nodeID, at: now) }
+    }
+
     /// Of a node that is not connected any more nothing is known.
-    func forget(_ nodeID: String) { state.withLock { $0.nodes[nodeID] = nil } }
+    func forget(_ nodeID: String) {
+        state.withLock { state in
+            state.nodes[nodeID] = nil
+            state.reports.forget(nodeID)
+        }
+    }
 
     func set(notes: [String: String]) { state.withLock { $0.notes = notes } }
 }

@@ -13,6 +13,7 @@ public struct Alert: Codable, Sendable, Equatable {
         case cpuFull = "cpu-full"
         case serviceDegraded = "service-degraded"
         case serviceRestarting = "service-restarting"
+        case serviceProblem = "service-problem"
         case outOfMemory = "out-of-memory"
         case updateFailed = "update-failed"
         case jobFailed = "job-failed"

@@ -147,6 +147,8 @@ public struct BackupListing: Codable, Sendable, Equatable {
     public var loads: [DumpLoad.Status]?
     /// While backups are not set up: the number of places of data. Nil if there are none, or the reminder is off.
     public var unsavedPlaces: Int?
+    /// The archives that services keep themselves; nil for none.
+    public var archives: [ArchiveStatus]?
     /// In the answer to a change of the settings: the workers that cannot open the target.
     public var targetWarnings: [String]?
 
@@ -162,6 +164,7 @@ public struct BackupListing: Codable, Sendable, Equatable {
         case places = "Places"
         case loads = "Loads"
         case unsavedPlaces = "UnsavedPlaces"
+        case archives = "Archives"
         case targetWarnings = "TargetWarnings"
     }
 }

@@ -66,6 +66,8 @@ public enum DispatchLevel {
     public static let dumpLoads = 3
     /// An agent runs the checks in `TaskSpec.checks`.
     public static let taskChecks = 3
+    /// A manager takes `taskReport`.
+    public static let taskReports = 3
 }
 
 /// A program or kernel feature that a host may lack. Unknown names are kept and ignored.

@@ -38,6 +38,8 @@ public enum AgentMessage: Codable, Sendable, Equatable {
     case floatingAddress(FloatingReport)
     /// Requests the identity tokens of tasks of this node. For managers that reach `DispatchLevel.identities`.
     case identityRequest(taskIDs: [String])
+    /// The last run of a task's report command; nil when the task is gone. For managers that reach `DispatchLevel.taskReports`.
+    case taskReport(taskID: String, run: ReportRun?)
     /// The IDs of the nodes that do not answer this node's probes, after a change. For managers that reach `DispatchLevel.pathProbes`.
     case silentNodes([String])
     /// The IDs of the nodes that answer small probes but no large ones, after a change. For managers that reach `DispatchLevel.largeProbes`.

@@ -1,6 +1,6 @@
 import Platform
 
-/// The checks that decide which tasks of a service get traffic. Unlike a health check, they never stop a task.
+/// The checks that decide which tasks of a service get traffic, and their report command. Unlike a health check, they never stop a task.
 public struct TaskChecks: Codable, Sendable, Equatable {
     /// A label with an invalid name or value.
     public struct Mistake: Error, CustomStringConvertible {
@@ -20,6 +20,22 @@ public struct TaskChecks: Codable, Sendable, Equatable {
         }
     }
 
+    /// The command that prints a `TaskReport`.
+    public struct Report: Codable, Sendable, Equatable {
+        public var command: [String]
+        /// Nanoseconds between two runs.
+        public var interval: Int64 = 10_000_000_000
+        /// Nanoseconds after which a run is killed.
+        public var timeout: Int64 = 10_000_000_000
+
+        enum CodingKeys: String, CodingKey {
+            case command = "Command"
+            case interval = "Interval"
+            case timeout = "Timeout"
+        }
+    }
+
+    public static let reportLabel = "martlet.report"
     public static let readinessLabel = "martlet.ready"
     public static let leaderLabel = "martlet.leader"
     public static let handoverLabel = "martlet.leader.handover"
@@ -30,10 +46,11 @@ public struct TaskChecks: Codable, Sendable, Equatable {
     public var readiness: TaskCheck?
     public var leader: TaskCheck?
     public var handover: Handover?
+    public var report: Report?
 
-    /// Whether a label is one of the two checks or an option of them.
+    /// Whether a label is one of the two checks, the report command, or an option of them.
     public static func isLabel(_ key: String) -> Bool {
-        [readinessLabel, leaderLabel].contains { key == $0 || key.hasPrefix(bytes: $0 + ".") }
+        [readinessLabel, leaderLabel, reportLabel].contains { key == $0 || key.hasPrefix(bytes: $0 + ".") }
     }
 
     /// Reads the labels of a service. Nil if they ask for no check.
@@ -50,11 +67,13 @@ public struct TaskChecks: Codable, Sendable, Equatable {
             if let time = try Self.takeTime(Self.handoverLabel + ".timeout", from: &unread) { given.timeout = time }
             handover = given
         }
+        report = try Self.takeReport(from: &unread)
         guard let key = unread.keys.min() else { return }
         throw Mistake(
             label: key,
             description: "the label \(key.prefix(80)) is unknown, or the check that it belongs to is not set. "
-                + "A check has the options interval, timeout and retries, and a leader check also handover and handover.timeout"
+                + "A check has the options interval, timeout and retries, and a leader check also handover and handover.timeout. "
+                + "A report has interval and timeout"
         )
     }
 
@@ -75,6 +94,15 @@ public struct TaskChecks: Codable, Sendable, Equatable {
         return check
     }
 
+    private static func takeReport(from labels: inout [String: String]) throws(Mistake) -> Report? {
+        guard let text = labels.removeValue(forKey: reportLabel) else { return nil }
+        guard let command = TaskCheck.Probe.arguments(of: text) else { throw mistake(reportLabel, text, "a command") }
+        var report = Report(command: command)
+        if let time = try takeTime(reportLabel + ".interval", from: &labels) { report.interval = time }
+        if let time = try takeTime(reportLabel + ".timeout", from: &labels) { report.timeout = time }
+        return report
+    }
+
     private static func takeTime(_ label: String, from labels: inout [String: String]) throws(Mistake) -> Int64? {
         guard let text = labels.removeValue(forKey: label) else { return nil }
         guard let time = Quantity.nanoseconds(text), times.contains(time) else {
@@ -91,6 +119,7 @@ public struct TaskChecks: Codable, Sendable, Equatable {
         case readiness = "Readiness"
         case leader = "Leader"
         case handover = "Handover"
+        case report = "Report"
     }
 }
 
@@ -98,13 +127,16 @@ extension ServiceSpec {
     /// Whether its name leads to one leader.
     public var hasLeaderCheck: Bool { labels?[TaskChecks.leaderLabel] != nil }
 
-    /// Whether it or its container has a label of a readiness check or a leader check.
+    /// Whether it or its container has a label of a readiness check, a leader check or a report.
     public var hasCheckLabels: Bool {
         [labels, taskTemplate.containerSpec?.labels].contains { $0?.keys.contains(where: TaskChecks.isLabel) == true }
     }
 }
 
 extension TaskSpec {
+    /// Whether a readiness check or a leader check decides on its traffic.
+    public var hasTrafficChecks: Bool { checks?.readiness != nil || checks?.leader != nil }
+
     /// The longest that a stop takes on the node, including the handover of a leader.
     public var stopLimit: Duration? {
         containerSpec.map { $0.stopLimit + .nanoseconds(checks?.handover?.timeout ?? 0) }

@@ -16,8 +16,9 @@ extension SettingTable {
         "martlet.backup.command martlet.backup.check martlet.backup.load": .init(.runsCommand),
         // It names the variables that a run may be given.
         "martlet.job.parameters": .init(.runsCommand),
-        // The node runs these checks and the handover in the containers.
+        // The node runs these checks, the handover and the report command in the containers.
         "martlet.ready martlet.ready.* martlet.leader martlet.leader.*": .init(.runsCommand),
+        "martlet.report martlet.report.*": .init(.runsCommand),
         // It gives the containers a credential. The tokens of a preview have another subject.
         "martlet.identity": .init(.runsCommand),
         // The node requests this page from the containers.
@@ -26,6 +27,8 @@ extension SettingTable {
         "martlet.metrics.port martlet.metrics.path": .init(.runsCommand, preview: .drop),
         "martlet.backup.timeout": .init(.claims, preview: .drop),
         "martlet.backup.exclude-keys": .harmless,
+        // A preview would write to the archive of the original.
+        "martlet.backup.archived": .init(.claims, preview: .refuse),
         """
         martlet.discovery.max-keys martlet.discovery.max-size martlet.discovery.max-sessions
         martlet.discovery.max-requests

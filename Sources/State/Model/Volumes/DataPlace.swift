@@ -39,6 +39,8 @@ public struct DataPlace: Codable, Sendable, Equatable {
     /// The last drill of its stack.
     public var lastDrill: Timestamp?
     public var drillResult: Drill.Result?
+    /// Set if its service archives it in place of backups. The last backup and the last drill are then those of the archive.
+    public var archive: ArchiveStatus?
 
     public init(of service: ServiceSpec, at path: String, _ kind: Kind) {
         self.service = service.name ?? ""
@@ -60,5 +62,6 @@ public struct DataPlace: Codable, Sendable, Equatable {
         case unsaved = "NotSaved"
         case lastDrill = "LastDrill"
         case drillResult = "DrillResult"
+        case archive = "Archive"
     }
 }

@@ -58,7 +58,9 @@ enum BackupList: Command {
 
     private static func listCluster(_ arguments: Arguments, in session: Session) async throws {
         let listing = try await session.backups()
+        let archives = arguments.flag("quiet") ? [] : listing.archives ?? []
         guard listing.settings != nil else {
+            try ArchiveListing.show(archives, in: session)
             throw Failure("backups are not set up. Run 'clusterctl backup configure'")
         }
         let rows = try listing.backups.map { backup in
@@ -78,6 +80,7 @@ enum BackupList: Command {
         ]
         try show(Listing(columns, rows: rows), arguments, in: session)
         if !arguments.flag("quiet") { try await BackupDrill.list(after: listing, in: session) }
+        try ArchiveListing.show(archives, in: session)
         if !arguments.flag("quiet") { session.console.warn(of: listing.warnings) }
     }
 

@@ -110,6 +110,10 @@ enum Status: Command {
                 rows.append(["drills", BackupSettings.drillQuestion])
             }
         }
+        if let archives = backups?.archives {
+            let current = "\(archives.count { $0.state == .ok }) of \(archives.count) current"
+            rows.append(["archives", current + (archives.compactMap(\.warning).first.map { ", but \($0)" } ?? "")])
+        }
         rows += placement
         if !info.swarm.error.isEmpty { rows.append(["error", info.swarm.error]) }
         var text = FieldList.text(rows)

@@ -27,7 +27,8 @@ enum ServiceTasks: Command {
         if !arguments.flag("all") { tasks = TaskListing.current(tasks) }
         let nodes = try await session.engine.nodes()
         let listing = TaskListing.listing(
-            tasks, nodes: nodes, now: session.now, isTruncated: !arguments.flag("no-trunc"), services: services)
+            tasks, nodes: nodes, now: session.now, isTruncated: !arguments.flag("no-trunc"), services: services,
+            reports: try await TaskListing.reports(of: tasks, in: session))
         if arguments.flag("quiet") { return session.console.write(listing.ids) }
         try session.show(listing)
         for warning in services.flatMap({ $0.portWarnings(nodes: nodes.namesByID) }) {

@@ -23,7 +23,7 @@ enum StackTasks: Command {
         if !arguments.flag("all") { tasks = TaskListing.current(tasks) }
         let listing = TaskListing.listing(
             tasks, nodes: try await session.engine.nodes(), now: session.now, isTruncated: !arguments.flag("no-trunc"),
-            services: services.map(\.value))
+            services: services.map(\.value), reports: try await TaskListing.reports(of: tasks, in: session))
         if arguments.flag("quiet") { session.console.write(listing.ids) } else { try session.show(listing) }
     }
 }

@@ -36,7 +36,7 @@ enum TaskList: Command {
         }
         let listing = TaskListing.listing(
             tasks, nodes: try await session.engine.nodes(), now: session.now, isTruncated: !arguments.flag("no-trunc"),
-            services: services)
+            services: services, reports: try await TaskListing.reports(of: tasks, in: session))
         if arguments.flag("quiet") { session.console.write(listing.ids) } else { try session.show(listing) }
     }
 }

@@ -5,17 +5,26 @@ import Platform
 
 /// Tasks as a table, shared by `service ps` and `task ls`.
 enum TaskListing {
-    /// - Parameter services: as they are now, to tell which tasks are canaries or on standby.
+    /// The texts of the tasks' reports, by task ID. It sends no request unless a task has a report command.
+    static func reports(of tasks: [Fetched<ClusterTask>], in session: Session) async throws -> [String: String] {
+        guard tasks.contains(where: { $0.value.spec.checks?.report != nil }) else { return [:] }
+        let all = try await session.engine.fetch([TaskReportSummary].self, ["cluster", "reports"])
+        return Dictionary(all.map { ($0.id, Terminal.harmless($0.text)) }) { first, _ in first }
+    }
+
+    /// - Parameters:
+    ///   - services: as they are now, to tell which tasks are canaries or on standby.
+    ///   - reports: by task ID. They get a column if one of the tasks has one.
     static func listing(
         _ tasks: [Fetched<ClusterTask>], nodes all: [Node], now: Timestamp, isTruncated: Bool = true,
-        services: [Service]
+        services: [Service], reports: [String: String] = [:]
     ) -> Listing {
         let services = Dictionary(services.map { ($0.id, $0) }) { first, _ in first }
         let (nodes, down) = (all.namesByID, Set(all.filter { $0.status.state == .down }.map(\.id)))
         let statuses = Dictionary(all.map { ($0.id, $0.status) }) { first, _ in first }
         let claims = Dictionary(grouping: tasks.map(\.value).filter(\.claimsLeadership), by: \.serviceID)
         let leaders = Set(claims.values.compactMap { ClusterTask.leader(among: $0) { statuses[$0] }?.id })
-        return Listing(
+        var listing = Listing(
             [
                 "ID": "ID", "NAME": "Name", "IMAGE": "Image", "NODE": "Node", "DESIRED STATE": "DesiredState",
                 "CURRENT STATE": "CurrentState", "ERROR": "Error", "PORTS": "Ports",
@@ -44,6 +53,16 @@ enum TaskListing {
                     ],
                     object: task.raw.setting("Name", .string(name)).setting("NodeName", .string(node)), id: value.id)
             })
+        guard listing.rows.contains(where: { reports[$0.id] != nil }) else { return listing }
+        listing.columns.append(.init(header: "REPORT", field: "Report"))
+        listing.rows = listing.rows.map { given in
+            var row = given
+            let report = reports[row.id] ?? ""
+            row.cells.append(isTruncated ? Terminal.truncated(report, to: 80) : report)
+            row.object = row.object.setting("Report", .string(report))
+            return row
+        }
+        return listing
     }
 
     /// `Running 5 seconds ago`, `Running 5 seconds ago (leader, canary)` or `Standby 2 minutes ago`.

@@ -21,15 +21,19 @@ enum DataList: Command {
             Listing.Row(cells: cells(of: $0.value, at: session.now), object: $0.raw, id: $0.value.path)
         }
         try session.show(Listing(columns, rows: rows))
+        session.console.warn(of: Set(places.compactMap(\.value.archive?.warning)).sorted())
     }
 
     private static func cells(of place: DataPlace, at now: Timestamp) -> [String] {
         let age = { (time: Timestamp) in "\(DurationText.human(now - time).firstLowercased) ago" }
         let drill = place.lastDrill.map { "\(place.drillResult?.rawValue ?? "") \(age($0))" }
+        let archive = place.archive?.target.map { ", archived to \(Terminal.harmless($0))" } ?? ""
+        let saved = place.lastBackup.map { age($0) + archive } ?? "never"
+        let noDrill = place.archive?.state == .unknown ? "unknown" : "never"
         return [
             place.service, place.path, place.kind.rawValue, place.source ?? "", place.node ?? "",
             place.size.map(ByteSize.decimal) ?? "", place.copies.joined(separator: ", "),
-            place.unsaved.map { "not saved: \($0)" } ?? place.lastBackup.map(age) ?? "never", drill ?? "never",
+            place.unsaved.map { "not saved: \(Terminal.harmless($0))" } ?? saved, drill ?? noDrill,
         ]
     }
 }

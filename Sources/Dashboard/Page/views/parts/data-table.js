@@ -43,12 +43,14 @@ function source({ Kind, Source, Node }) {
 }
 
 /** @param {Api.DataPlace} place */
-function lastBackup({ NotSaved, LastBackup }) {
+function lastBackup({ NotSaved, LastBackup, Archive }) {
+  if (Archive && NotSaved) return status({ tone: 'warning', text: `not saved: ${NotSaved}` });
+  if (Archive) return [time(LastBackup), muted(`, archived to ${Archive.Target}`)];
   if (NotSaved) return muted(`not saved: ${NotSaved}`);
   return LastBackup ? time(LastBackup) : muted('never');
 }
 
-/** @param {Api.DataPlace} place */
+/** @param {{LastDrill?: string, DrillResult?: string}} place */
 export function lastDrill({ LastDrill, DrillResult = '' }) {
   if (!LastDrill) return muted('never');
   const tone = DrillResult === 'failed' ? 'bad' : DrillResult === 'ok' ? 'good' : 'warning';

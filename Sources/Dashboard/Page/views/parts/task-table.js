@@ -1,6 +1,7 @@
 // A table of tasks, as a service and a node show it.
 
 import { hasFailed, isLive, nodeName, rank, taskName, taskState } from '../../cluster/objects.js';
+import { query } from '../../cluster/query.js';
 import { cluster } from '../../cluster/state.js';
 import { href, parameter, setParameters } from '../../ui/address.js';
 import { h } from '../../ui/element.js';
@@ -16,6 +17,28 @@ export const nodeLink = (id) => (id && cluster.node.get(id) ? link(href('nodes',
  */
 const taskLink = (task) =>
   link(hasFailed(task) ? href('tasks', task.ID, 'failure') : href('tasks', task.ID), taskName(task));
+
+/**
+ * A column for the reports of tasks, if one of their services has a report command.
+ * @param {Api.Task[]} tasks
+ */
+function reportColumns(tasks) {
+  if (!tasks.some(({ ServiceID }) => cluster.service.get(ServiceID)?.Spec.Labels?.['martlet.report'])) return [];
+  /** @type {Query<Api.TaskReport[]>} */
+  const { value = [], error } = query('/cluster/reports', { on: ['task'] });
+  const reports = new Map(value.map((report) => [report.ID, report]));
+  /** @param {Api.Task} task */
+  const cell = (task) => {
+    const report = reports.get(task.ID);
+    if (!report) return '';
+    // The query keeps its last response while the cluster cannot be reached.
+    const failure = error?.message ?? report.Failure;
+    if (failure) return status({ tone: 'warning', text: `no report: ${failure}` });
+    if (!report.Problems.length) return report.Note ?? '';
+    return status({ tone: 'warning', text: [...report.Problems, report.Note].filter(Boolean).join('; ') });
+  };
+  return [{ title: 'Report', class: 'wrap', cell }];
+}
 
 /**
  * The tasks that run or are about to, and on request those that have ended.
@@ -41,6 +64,7 @@ export function taskSection(tasks) {
           title: 'Since', width: 8, class: 'minor', sort: ({ Since }) => Date.parse(Since),
           cell: ({ Since }) => time(Since),
         },
+        ...reportColumns(live),
         { title: 'Reason', class: 'minor wrap', cell: (task) => task.Err },
       ],
     }));

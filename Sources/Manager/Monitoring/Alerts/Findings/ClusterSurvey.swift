@@ -35,6 +35,7 @@ struct ClusterSurvey {
     private var time = SurveyTime(.zero)
     private var stored: [Finding] = []
     private var load = LoadFindings()
+    private var reported = ReportFindings()
     private var routes = RouteFindings()
     private var reboots = RebootHolds()
 
@@ -42,6 +43,7 @@ struct ClusterSurvey {
         refresh(from: snapshot, at: now)
         let limits = AlertLimits(snapshot)
         var findings = stored + load.all(in: snapshot, reports.usage)
+        findings += reported.all(in: snapshot, reports.usage.reports, at: now)
         findings += LogMatches.findings(reports.logs, in: snapshot, at: now)
         findings += MemberFindings(snapshot: snapshot).all(reports)
         NodeFindings.addQuorum(of: reports.members, in: snapshot, to: &findings)
