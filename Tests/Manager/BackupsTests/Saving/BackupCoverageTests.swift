@@ -55,6 +55,14 @@ import Testing
         #expect(cluster.last?.isComplete == true && cluster.savedNames == [Self.folder, "data"])
     }
 
+    @Test func archivedFolderIsLeftOutOnlyIfItsServiceReports() throws {
+        var cluster = try clusterWithFolder()
+        try cluster.label("app", [BackupLabel.archived: "/media/"])
+        #expect(cluster.coverage(Self.folder) == .saved)
+        try cluster.label("app", [BackupLabel.archived: "/media/", TaskChecks.reportLabel: "state"])
+        #expect(cluster.coverage(Self.folder) == .excluded && cluster.listing.warnings == [])
+    }
+
     @Test func folderThatGrowsAfterItsFirstBackupIsStillSaved() async throws {
         var cluster = try clusterWithFolder()
         try await cluster.run()

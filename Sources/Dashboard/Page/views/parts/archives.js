@@ -11,7 +11,10 @@ export const archives = (rows) => rows && section('Archives',
     name: 'Archives', rows, key: ({ Service }) => Service, whenEmpty: 'No service keeps an archive.',
     columns: [
       { title: 'Service', width: 9, cell: ({ Service }) => Service },
-      { title: 'State', width: 8, cell: ({ State }) => status({ tone: State === 'ok' ? 'good' : 'warning', text: State }) },
+      {
+        title: 'State', width: 8,
+        cell: ({ State }) => status({ tone: State === 'ok' ? 'good' : 'warning', text: State }),
+      },
       { title: 'Target', class: 'minor wrap', cell: ({ Target }) => Target },
       { title: 'From', width: 8, class: 'minor', cell: ({ Since }) => time(Since) },
       { title: 'Until', width: 8, cell: ({ Until }) => time(Until) },

@@ -43,6 +43,7 @@ struct ReportFindings {
     ) -> [Finding] {
         var findings: [Finding] = []
         var isComplete = true
+        // A node that is down has its own alert.
         let tasks: [ClusterTask] = snapshot.taskSet(ofService: service.id).filter {
             $0.desiredState <= .running && $0.nodeID.map(snapshot.isUp) == true
         }
