@@ -69,6 +69,7 @@ struct UnsavedData {
         let servers = snapshot.all(Service.self) { service in
             Self.keepsDataInMemory(service.spec) && service.spec.replicas != 0 && !service.spec.isJob
                 && service.spec.taskTemplate.clusterMounts.isEmpty && !service.spec.leavesDataBehind
+                && !Self.discardsItsFile(service.spec)
                 && isWanted(service, choice: service.spec.labels?[BackupLabel.include].flatMap(Bool.init))
         }
         guard !servers.isEmpty else { return [] }
@@ -92,6 +93,12 @@ struct UnsavedData {
                 "the backup has no data of \(service.name ?? ""): the server keeps it in memory, and has written no file. "
                 + "\(fix) with --appendonly yes. If it is a cache, give it the label \(BackupLabel.include)=false"
         }
+    }
+
+    /// A tmpfs in the place of the server's file says that its data need not last.
+    private static func discardsItsFile(_ spec: ServiceSpec) -> Bool {
+        let mounts = spec.taskTemplate.containerSpec?.mounts ?? []
+        return mounts.contains { $0.type == .tmpfs && FolderPath.root(of: $0.target, among: dumpPaths) != nil }
     }
 
     /// Whether the command starts such a server, or the image does and the command has only options.

@@ -59,6 +59,12 @@ import Testing
         #expect(cluster.last?.isComplete == true && cluster.listing.warnings == [])
     }
 
+    @Test(arguments: [("/data", 0), ("/tmp", 1)])
+    func serverWithItsFileOnATmpfsIsACache(target: String, warnings: Int) throws {
+        let cluster = try cluster(mounting: [Mount(type: .tmpfs, target: target)], image: "redis:7")
+        #expect(UnsavedData(selection: BackupSelection(cluster.world.snapshot)).messages.count == warnings)
+    }
+
     @Test(
         arguments: [
             ("docker.io/bitnami/redis:7", [], true), ("valkey/valkey", ["--save", ""], true),
