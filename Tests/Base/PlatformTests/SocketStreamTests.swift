@@ -5,6 +5,26 @@ import TestSupport
 import Testing
 
 @Suite(.timeLimit(.minutes(15))) struct SocketStreamTests {
+    @Test func writerThatNeverWaitsLetsOtherJobsOfItsLoopRun() async throws {
+        let loop = try EventLoop(name: "test-yield")
+        defer { loop.stop() }
+        let writer = Task(executorPreference: loop) { () -> Bool in
+            var ends: [Int32] = [-1, -1]
+            try #require(socketpair(AF_UNIX, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0, &ends) == 0)
+            let peer = Descriptor(owning: ends[1])
+            let stream = try SocketStream(adopting: Descriptor(owning: ends[0]), loop: loop)
+            let hasRun = Atomic(false)
+            loop.submit { hasRun.store(true, ordering: .relaxed) }
+            let piece = [UInt8](repeating: 1, count: 1024)
+            for _ in 0..<SocketStream.highWaterMark / piece.count {
+                try await stream.write(piece)
+                _ = try Files.read(peer.rawValue, upTo: piece.count)
+            }
+            return hasRun.load(ordering: .relaxed)
+        }
+        #expect(try await writer.value)
+    }
+
     @Test(arguments: [true, false]) func talksOverListeners(isUnix: Bool) async throws {
         let folder = try TemporaryDirectory()
         let loop = try EventLoop(name: "test-listen")

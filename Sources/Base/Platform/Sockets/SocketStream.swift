@@ -21,6 +21,8 @@ public final class SocketStream: ByteStream {
     /// The ID of that process; nil if it is in a namespace that this process cannot see.
     public let remoteProcess: Int32?
     private let core: SocketCore
+    /// Bytes that were written without waiting, since a writer last yielded its thread.
+    private let writtenAtOnce = Atomic(0)
 
     /// Takes over a connected socket, which is made non-blocking.
     public init(adopting descriptor: consuming Descriptor, loop: EventLoop) throws(SystemError) {
@@ -152,7 +154,14 @@ public final class SocketStream: ByteStream {
     /// Cancelling a task whose write waits closes the stream: half a message may have gone out.
     public nonisolated(nonsending) func write(_ bytes: [UInt8]) async throws {
         if bytes.isEmpty { return }
-        guard let pending = try core.tryWrite(bytes) else { return }
+        guard let pending = try core.tryWrite(bytes) else {
+            // If the peer reads faster than this side writes, no write waits, and a large transfer would block the loop to its end.
+            guard writtenAtOnce.wrappingAdd(bytes.count, ordering: .relaxed).newValue >= Self.highWaterMark else {
+                return
+            }
+            writtenAtOnce.store(0, ordering: .relaxed)
+            return await Task.yield()
+        }
         try await withTaskCancellationHandler {
             try await withUnsafeThrowingContinuation { core.await(pending, $0) }
         } onCancel: {
