@@ -1,6 +1,7 @@
 import ContainerTestSupport
 import DockerAPI
 import Glibc
+import Images
 import Platform
 import TestSupport
 import Testing
@@ -20,6 +21,43 @@ import Testing
         let checks = EarlyChecks(hasEmptyVolume: true)
         #expect(checks.pause(atAge: .seconds(1)) == .seconds(4))
         #expect(checks.pause(atAge: .seconds(5)) == .milliseconds(500))
+    }
+
+    /// RabbitMQ's check would create the Erlang cookie before the server does. The regular check is due after 30 seconds.
+    @Test(arguments: [nil, 10])
+    func aServerWithAnEmptyVolumeGetsThemOnlyOnceItListens(listensAfter seconds: Int?) async throws {
+        let clock = HandClock()
+        let start = clock.wall
+        var specification = ContainerSpecification(
+            id: "c", name: "c", image: "i",
+            network: ContainerNetwork(namespacePath: nil, hosts: "", resolverConfiguration: ""))
+        specification.checksHealthEarly = true
+        specification.emptyMounts = ["/var/lib/rabbitmq"]
+        specification.network.place = ContainerPlace()
+        specification.network.place?.exposedPorts = try ContainerPort.list("5672")
+        var record = ContainerRecord(
+            specification: specification, image: ContentDigest(of: []), arguments: [], stopSignal: 15, createdAt: start)
+        record.healthCheck = HealthCheck(test: ["CMD", "true"])
+        let (ages, reported) = AsyncStream<Duration>.makeStream()
+        let checks = HealthChecks(time: clock)
+        defer { checks.end(record.id) }
+        checks.begin(
+            record,
+            HealthChecks.Subject(
+                shell: { nil },
+                run: { _, _ in
+                    reported.yield(clock.wall - start)
+                    throw CancellationError()
+                },
+                usesEmptyVolume: { false },
+                isListening: { seconds.map { clock.wall - start >= .seconds($0) } ?? false },
+                isInFirstStart: { false }, report: { _ in }))
+        let expected: Int = seconds ?? 30
+        for _ in 0..<expected / 5 {
+            try await eventually { clock.sleeping == 1 }
+            clock.advance(by: .seconds(5))
+        }
+        #expect(await ages.first { _ in true } == .seconds(expected))
     }
 
     @Test func aMountWithoutVisibleFilesIsEmpty() throws {

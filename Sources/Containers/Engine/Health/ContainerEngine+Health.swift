@@ -14,6 +14,7 @@ extension ContainerEngine {
                 (try? await runOnThread(named: "empty-volumes") { EmptyVolumes.areInUse(by: record.specification) })
                     ?? true
             },
+            isListening: { await !self.openPorts(of: id, withLoopback: false).isEmpty },
             isInFirstStart: { (try? await self.firstStart(of: id))?.state == .running },
             report: { await self.setHealth($0, of: id) })
         healthChecks.begin(record, subject)

@@ -4,6 +4,7 @@ import Platform
 ///
 /// A program may initialize an empty volume and pass its check meanwhile, as PostgreSQL's temporary server does. A check may also create
 /// files there before the program does, as RabbitMQ's does. So these checks begin later if a volume is empty, and end once it has files.
+/// No delay is long enough for a busy machine, so `HealthChecks` then also skips them until an image with exposed ports listens.
 struct EarlyChecks {
     private static let shortestPause: Duration = .milliseconds(50)
 

@@ -10,6 +10,8 @@ struct HealthChecks {
         var run: @Sendable (_ command: [String], _ timeout: Duration) async throws -> ContainerEngine.CommandResult
         /// See `EmptyVolumes.areInUse`.
         var usesEmptyVolume: @Sendable () async -> Bool
+        /// Whether it accepts connections from other containers.
+        var isListening: @Sendable () async -> Bool
         /// Whether it is initializing a volume. Killing it would leave incomplete data.
         var isInFirstStart: @Sendable () async -> Bool
         /// Gets the health after each check. It is called on the loop's task, which is cancelled if the checks have ended.
@@ -46,6 +48,7 @@ struct HealthChecks {
             if health.status != .starting { early = nil }
             let next = min(pause, early?.pause(atAge: max(.zero, time.wall - startedAt)) ?? pause)
             try await time.sleep(for: next)
+            if next < pause, hasEmptyVolume, !record.exposedPorts.isEmpty, await !subject.isListening() { continue }
             let start = time.wall
             let (code, output) = await probe(command, timeout, subject)
             early?.lastDuration = time.wall - start
