@@ -20,6 +20,14 @@ import Testing
             DatabaseStartup(isHealthy: healthy, isListening: listening, hasLeftScript: leftScript).isFinished
                 == isFinished)
     }
+
+    @Test(arguments: [(9, 0, false), (11, 1, false), (11, 0, true)] as [(Int64, Int32, Bool)])
+    func aCheckOfTheTemporaryServerDoesNotCount(second: Int64, code: Int32, isFinished: Bool) {
+        let start = Timestamp(seconds: second)
+        var startup = DatabaseStartup(isHealthy: true, isListening: false, hasLeftScript: true)
+        startup.confirmHealth(by: .init(start: start, end: start, code: code, output: ""), after: .init(seconds: 10))
+        #expect(startup.isFinished == isFinished)
+    }
 }
 
 /// First starts of real containers, which become healthy when the test creates the file `ready` in their volume.

@@ -75,6 +75,8 @@ public actor ContainerEngine {
     nonisolated let directoryInspector: DirectoryInspector
     /// The starting containers whose database servers have been given their files.
     var admittedServers: Set<String> = []
+    /// When each database server in its first start was first seen without its entrypoint script.
+    var scriptEnds: [String: Timestamp] = [:]
 
     // Limits and locks for work that spans suspensions.
     nonisolated let starts: Gate

@@ -80,14 +80,20 @@ extension ContainerEngine {
     private func hasFinished(_ record: ContainerRecord, isServer: Bool) async -> Bool {
         let isHealthy = record.healthCheck?.isActive != true || record.health?.status == .healthy
         guard isServer, DatabaseStartup.namesScript(record.arguments) else { return isHealthy }
+        let scriptEnd = scriptEnds.removeValue(forKey: record.id)
         guard record.isAlive, let pid = record.process?.pid else { return false }
         let age = time.wall - (record.startedAt ?? .zero)
         let hasLeftScript = try? await runOnThread(named: "database") {
             DatabaseStartup.hasLeftScript(pid: pid, age: age)
         }
         let ports = await openPorts(of: record.id, withLoopback: false)
-        return DatabaseStartup(isHealthy: isHealthy, isListening: !ports.isEmpty, hasLeftScript: hasLeftScript == true)
-            .isFinished
+        var startup = DatabaseStartup(
+            isHealthy: isHealthy, isListening: !ports.isEmpty, hasLeftScript: hasLeftScript == true)
+        guard startup.hasLeftScript else { return startup.isFinished }
+        let end = min(scriptEnd ?? time.wall, time.wall)
+        if record.healthCheck?.isActive == true { startup.confirmHealth(by: record.health?.checks.last, after: end) }
+        if !startup.isFinished { scriptEnds[record.id] = end }
+        return startup.isFinished
     }
 
     /// - Returns: a directory whose files are still being written to the disk. The first start lasts until a later call finds none.

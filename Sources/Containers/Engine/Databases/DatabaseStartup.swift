@@ -18,6 +18,11 @@ struct DatabaseStartup {
 
     var isFinished: Bool { [isHealthy, isListening, hasLeftScript].count { $0 } >= 2 }
 
+    /// Keeps `isHealthy` only if the real server has passed the last check. An earlier one may have reached the temporary server.
+    mutating func confirmHealth(by check: ContainerHealth.Check?, after scriptEnd: Timestamp) {
+        isHealthy = isHealthy && check.map { $0.code == 0 && $0.start >= scriptEnd } == true
+    }
+
     /// Whether a command line names an entrypoint script.
     static func namesScript(_ words: [String]) -> Bool { words.contains { $0.cut(bytes: "entrypoint").after != nil } }
 
