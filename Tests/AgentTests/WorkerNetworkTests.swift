@@ -24,6 +24,30 @@ struct WorkerNetworkTests {
         return NetworkState(revision: revision, networks: [network])
     }
 
+    @Test func connectionsWaitOnTheNodeOfAPreviousLeaderWithoutAManager() async throws {
+        let node = try await TestNode.open(try TestFolder())
+        let (worker, networking) = try await openWorker(node)
+        await worker.apply(
+            AssignmentSet(sequence: 1, tasks: [makeTask("sleep 600", id: "led")], networkState: try state(1, [])))
+        try await eventually { await taskState(worker, "led") == .running }
+
+        // The task has no claim, and the managers still take it for the leader.
+        var stale = try state(2, ["led"])
+        stale.networks[0].endpoints[0].role = .leader
+        stale.networks[0].services = ["s1", "s2"].map { VirtualService(id: $0, name: $0, address: nil) }
+        stale.publishedPorts = [
+            PublishedPort(serviceID: "s1", transport: .tcp, port: 8001, targetPort: 80),
+            PublishedPort(serviceID: "s2", transport: .tcp, port: 8002, targetPort: 80),
+        ]
+        await worker.apply(AssignmentChanges(sequence: 2, networkState: stale))
+        try await eventually { networking.state.withLock { $0.revision } == 2 }
+        let applied = networking.state.withLock { $0 }
+        #expect(applied.networks[0].endpoints.map(\.isReady) == [false])
+        #expect(applied.networks[0].services.map(\.expectsTask) == [true, nil])
+        #expect(applied.publishedPorts.map(\.expectsTask) == [true, nil])
+        await node.close()
+    }
+
     @Test func anEndedTaskGetsNoTrafficWithoutAManagerAndAfterARestart() async throws {
         let node = try await TestNode.open(try TestFolder())
         let (worker, networking) = try await openWorker(node)

@@ -17,6 +17,8 @@ final class BareNetworking: TaskNetworking {
     let applied = Mutex<[UInt64]>([])
     /// The tasks that get traffic in the last state.
     let ready = Mutex<[String]>([])
+    /// The last state.
+    let state = Mutex(NetworkState())
     /// The token of each call of `openDiscovery`.
     let tokens = Mutex<[String]>([])
 
@@ -29,6 +31,7 @@ final class BareNetworking: TaskNetworking {
 
     func apply(_ state: NetworkState) async throws {
         applied.withLock { $0.append(state.revision) }
+        self.state.withLock { $0 = state }
         ready.withLock { $0 = state.networks.flatMap(\.endpoints).filter(\.isReady).map(\.taskID) }
     }
 

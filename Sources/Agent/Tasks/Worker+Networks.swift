@@ -46,6 +46,7 @@ extension Worker {
                 let hasResigned = endpoint.role == .leader && machine.status.leaderClaim == nil
                 guard hasResigned || machine.hasStoppedServing else { continue }
                 state.networks[network].endpoints[place].isReady = false
+                if endpoint.role == .leader { state.expectLeader(of: endpoint.serviceID) }
                 if hasResigned || endpoint.role == .follower {
                     state.networks[network].endpoints[place].role = .candidate
                 } else if endpoint.role == nil, machine.status.failedReadiness != nil {
@@ -74,6 +75,19 @@ extension Worker {
             try await applyWithoutFailedTasks()
             if networkState.revision == revision { appliedNetworks = revision }
         } catch { applyLater(revision) }
+    }
+}
+
+extension NetworkState {
+    /// Makes new connections to a service wait, as the managers do once they know that it has lost its leader.
+    fileprivate mutating func expectLeader(of serviceID: String) {
+        for network in networks.indices {
+            guard let place = networks[network].services.firstIndex(where: { $0.id == serviceID }) else { continue }
+            networks[network].services[place].expectsTask = true
+        }
+        for (place, port) in publishedPorts.enumerated() where port.serviceID == serviceID && port.hostTaskID == nil {
+            publishedPorts[place].expectsTask = true
+        }
     }
 }
 
