@@ -27,7 +27,7 @@ enum ReplicatedOrchestrator {
             // Slots with data go from the highest number down, so that slot 1 of a later deployment finds the data that was in use.
             let hasData =
                 !service.spec.leavesDataBehind
-                && (others.contains { $0.newest?.spec.hasLocalVolume == true } || service.spec.isDurableDatabase)
+                && (others.contains { holdsData($0, draft.snapshot) } || service.spec.isDurableDatabase)
             let ranked = hasData ? others : rank(others, draft.snapshot)
             // The slot of a former single replica stays, because its anonymous volumes would be lost.
             let volumes = service.spec.leavesDataBehind ? [] : draft.snapshot.anonymousVolumes(binding: service)
@@ -38,6 +38,14 @@ enum ReplicatedOrchestrator {
                 for task in slot.tasks { draft.desire(.remove, of: task) }
             }
         }
+    }
+
+    /// Whether a slot writes to a volume or folder of its node. A shared folder is no reason to remove a leader.
+    private static func holdsData(_ slot: Slot, _ snapshot: Snapshot) -> Bool {
+        guard let task = slot.newest, task.spec.hasLocalVolume else { return false }
+        guard task.spec.checks?.leader != nil, let id = task.nodeID else { return true }
+        return task.localVolumeNames(nodeID: id, snapshot.read(Node.self, id, \.description))
+            .contains { !NodeVolume.isFolder($0) || !snapshot.isKnownAsNoData($0) }
     }
 
     /// Fills the empty slots first, then new ones.

@@ -18,6 +18,9 @@ struct UpdateSupervisor {
         var isDone: Bool { if case .done = self { true } else { false } }
     }
 
+    /// How long a task may fail its first readiness check before an update takes it for stuck.
+    static let warmUp: Duration = .seconds(30)
+
     let service: Service
     let plan: UpdatePlan
     /// The ID of the task that leads the service, if it has a leader check.
@@ -90,7 +93,10 @@ struct UpdateSupervisor {
         let isInterrupted = { (slot: Slot) in interrupted.contains(slot.key) }
         // The leader waits for all other slots, so that its role moves only once.
         let due = untried.filter { !leads($0) || underWay == 0 && untried.count == 1 }
-        replace(due.filter(isInterrupted) + due.filter { !isInterrupted($0) }.prefix(room), &draft)
+        // The new tasks may need these slots to become ready. They use up the room, so that no more serving tasks stop than otherwise.
+        let stuck = Set(due.filter { !isInterrupted($0) && isStuck($0, &draft) }.map(\.key))
+        let isFree = { (slot: Slot) in isInterrupted(slot) || stuck.contains(slot.key) }
+        replace(due.filter(isFree) + due.filter { !isFree($0) }.prefix(max(0, room - stuck.count)), &draft)
         for setback in setbacks.filter(\.needsRetry).prefix(max(0, room - untried.count)) { retry(setback, &draft) }
         // What holds up the new tasks may change without a word of this service.
         if !waiting.isEmpty { draft.wake(service.id, at: draft.now + Allocator.retryDelay) }
@@ -185,7 +191,8 @@ struct UpdateSupervisor {
             for task in old { Succession.handOver(from: task, to: last, &draft) }
             return RoomForBoth.Wait(last, besides: old).map(Progress.waiting) ?? .underWay
         }
-        guard service.updateStatus != nil else { return .done }
+        // A leader also waits for the slots that were added together with the update, before that has a status.
+        guard service.updateStatus != nil || leaderID != nil else { return .done }
         guard slot.hasActive else { return .done }
         guard last.status.state == .running, last.desiredState == .running, last.status.failedReadiness == nil,
             !draft.groups.isMissing(beside: last, in: draft.snapshot)
@@ -197,6 +204,20 @@ struct UpdateSupervisor {
         guard end > draft.now else { return .done }
         draft.wake(service.id, at: end)
         return .underWay
+    }
+
+    /// Whether the tasks of a slot have never served and are not about to: they find no node, or do not become ready.
+    private func isStuck(_ slot: Slot, _ draft: inout Draft) -> Bool {
+        slot.hasActive
+            && slot.active.allSatisfy { task in
+                let status = task.status
+                if status.state == .pending { return status.error != nil && status.reason != .awaitsVolume }
+                guard status.state == .starting, task.spec.checks?.readiness != nil, task.runningFirstStart == nil
+                else { return false }
+                let end = Self.start(of: task, draft.now) + Self.warmUp
+                if end > draft.now { draft.wake(service.id, at: end) }
+                return end <= draft.now
+            }
     }
 
     func replace(_ slots: [Slot], _ draft: inout Draft) {

@@ -103,6 +103,43 @@ import Testing
         #expect(web.world.running("web").map(\.id) == [ids[2]])
     }
 
+    @Test(arguments: [true, false]) mutating func onlyDataOnItsNodeMakesScalingDownRemoveTheLeader(isShared: Bool)
+        throws
+    {
+        try report(2, leads: true)
+        let node = try #require(web.world.snapshot.get(Node.self, try task(2).nodeID ?? ""))
+        let record = ClusterVolume(
+            NodeVolume(folder: "/share", isShared ? .shared : .directory), on: node, state: .present, at: web.world.now)
+        try web.world.commit { try $0.put(record) }
+        for id in ids {
+            try web.world.change(ClusterTask.self, id) {
+                $0.spec.containerSpec?.mounts = [Mount(type: .bind, source: "/share", target: "/data")]
+            }
+        }
+        try web.scale(to: 1)
+        try web.world.reconcile()
+        #expect(try (0...2).filter { try task($0).desiredState == .running } == [isShared ? 2 : 0])
+    }
+
+    @Test mutating func aLeaderWaitsForTheTasksThatItsUpdateAdds() throws {
+        try report(0, leads: true)
+        try web.scale(to: 1)
+        try web.world.settle()
+        web.world.unhealthy = ["bb:2"]
+        try web.update {
+            $0.mode = .replicated(3)
+            $0.taskTemplate.containerSpec?.image = "bb:2"
+        }
+        for _ in 0..<20 {
+            try web.world.reconcile()
+            try web.world.stepAgents()
+        }
+        #expect(backends == [ids[0]])
+        web.world.unhealthy = []
+        try web.until("the end") { $0.state == "completed" }
+        #expect(web.images == ["bb:2", "bb:2", "bb:2"])
+    }
+
     @Test mutating func aDrainAsksOnlyTheLeaderToHandOver() throws {
         try report(0, leads: true)
         for slot in 0...2 {
