@@ -145,9 +145,10 @@ package struct ServiceRoutes: Sendable {
             guard let nodeID = task.nodeID else { return false }
             return snapshot.get(Node.self, nodeID)?.status.state != .down
         }
-        let running = tasks.filter {
-            $0.status.state == .running && $0.desiredState == .running && $0.status.failedReadiness == nil && isUp($0)
-        }.count
+        let running = tasks.count { (task: ClusterTask) -> Bool in
+            guard task.status.state == .running, task.desiredState == .running, isUp(task) else { return false }
+            return task.withReadinessOfSidecars(in: snapshot).status.failedReadiness == nil
+        }
         let completed = completedCount(tasks, in: service)
         let wanted = tasks.filter { $0.desiredState <= .running && !$0.status.state.isTerminal }
         // During an update, a node has two tasks of a global service.

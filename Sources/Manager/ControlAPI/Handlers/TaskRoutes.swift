@@ -28,7 +28,8 @@ struct TaskRoutes: Sendable {
 
     private func find(_ request: HTTPRequest) throws -> ClusterTask {
         let view = try api.view(for: request)
-        return view.redacting(try view.find(ClusterTask.self, try request.capture("id")))
+        let task = try view.find(ClusterTask.self, try request.capture("id"))
+        return view.redacting(task.withReadinessOfSidecars(in: view.snapshot))
     }
 
     private func list(_ request: HTTPRequest) throws -> [ClusterTask] {
@@ -51,7 +52,7 @@ struct TaskRoutes: Sendable {
                 && filters.allow("desired-state") { Self.is(task, desired: $0) }
                 && filters.allow("_up-to-date") { Self.isUpToDate(task, snapshot) == ($0 == "true" || $0 == "1") }
                 && filters.allow("runtime") { $0 == "container" }
-        }.map(view.redacting)
+        }.map { view.redacting($0.withReadinessOfSidecars(in: snapshot)) }
     }
 
     private static func `is`(_ task: ClusterTask, on node: String, _ snapshot: Snapshot) -> Bool {

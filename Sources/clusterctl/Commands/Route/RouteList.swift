@@ -15,14 +15,18 @@ enum RouteList: Command {
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
         let answer = try await session.routes(of: arguments.positionals)
-        try session.show(listing(answer, now: session.now))
+        // They only explain the routes without tasks, so the list is shown without them too.
+        let services: [Service]? =
+            answer.value.routes.contains(where: \.tasks.isEmpty)
+            ? try? await session.engine.fetch([Service].self, ["services"], query: [("status", "true")]) : nil
+        try session.show(listing(answer, services: services ?? [], now: session.now))
         if case .table = session.format, let addresses = answer.value.addresses, !addresses.isEmpty {
             session.console.warn(Terminal.harmless("Addresses for DNS: \(addresses.joined(separator: ", "))"))
         }
         session.console.warn(of: answer.value.warnings)
     }
 
-    static func listing(_ answer: Fetched<RouteListing>, now: Timestamp) -> Listing {
+    static func listing(_ answer: Fetched<RouteListing>, services: [Service] = [], now: Timestamp) -> Listing {
         Listing(
             [
                 "ROUTE": "Route", "SERVICE": "Service", "TASKS": "Tasks", "CERTIFICATE": "Certificate",
@@ -31,19 +35,25 @@ enum RouteList: Command {
             rows: zip(answer.value.routes, answer.raw["Routes"]?.array ?? []).map { route, raw in
                 .init(
                     cells: [
-                        route.id, route.service, tasks(of: route), certificate(of: route, now),
+                        route.id, route.service, tasks(of: route, services), certificate(of: route, now),
                         route.protections?.joined(separator: ", ") ?? "",
                     ], object: raw,
                     id: route.id)
             })
     }
 
-    private static func tasks(of route: RouteSummary) -> String {
+    static func tasks(of route: RouteSummary, _ services: [Service]) -> String {
         if route.problem != nil { return "not served" }
         if let target = route.redirect { return "redirects to \(target)" }
         if route.isInMaintenance { return "in maintenance" }
         if route.isAsleep == true { return "asleep" }
-        guard !route.tasks.isEmpty else { return route.isWaking == true ? "waking" : "none ready" }
+        guard !route.tasks.isEmpty else {
+            if route.isWaking == true { return "waking" }
+            let lacksLeader = services.contains {
+                $0.id == route.serviceID && $0.spec.hasLeaderCheck && $0.serviceStatus?.runningTasks ?? 0 > 0
+            }
+            return lacksLeader ? "no ready leader" : "none ready"
+        }
         let more = route.tasks.count - namedTasks
         return route.tasks.prefix(namedTasks).joined(separator: ", ") + (more > 0 ? " and \(more) more" : "")
     }

@@ -31,6 +31,21 @@ import Testing
         }
     }
 
+    @Test func aMainTaskIsShownAsNotReadyWhileItsSidecarIsNot() throws {
+        var web = try UpdatedService(.replicated(1))
+        try create("proxy", labels: Self.member, in: &web.world)
+        try web.world.settle()
+        let sidecar = try #require(web.world.running("proxy").first)
+        for failure in ["busy", nil] {
+            try web.world.change(ClusterTask.self, sidecar.id) { $0.status.failedReadiness = failure }
+            let snapshot = web.world.snapshot
+            let main = try #require(web.world.running("web").first).withReadinessOfSidecars(in: snapshot)
+            #expect(main.status.failedReadiness == (failure == nil ? nil : "the sidecar proxy is not ready"))
+            let status = ServiceRoutes.status(of: try web.service, snapshot, nodesWithTakenPorts: [])
+            #expect(status.runningTasks == UInt64(web.answering.count))
+        }
+    }
+
     @Test func requestsComeOnceAllIsThere() async throws {
         let cluster = try await TestCluster()
         try await cluster.addNode("n1")
