@@ -82,6 +82,10 @@ import Testing
         spec.forceUpdate = 1
         spec.logDriver = LogDriver(name: "json-file", options: ["a": "1", "b": "2"])
         spec.runtime = "container"
+        spec.checks = try? TaskChecks(labels: [
+            "martlet.ready": "http:80/ready", "martlet.leader": "cmd:leads", "martlet.leader.handover": "resign",
+            "martlet.report": "report",
+        ])
         return spec
     }
 
