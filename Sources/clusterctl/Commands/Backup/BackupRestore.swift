@@ -35,7 +35,7 @@ enum BackupRestore: Command {
             "On another node, the other volumes of these tasks are restored too.",
             "A service with the label martlet.backup.load loads its dump before it gets requests.",
             "--stack and --service take the newest backup that has all of their data.",
-            "--stack also restores the stack's keys in the key-value store, after its volumes. Locks stay as they are.",
+            "--stack also restores the stack's keys. If they differ, the services that use them stop for the whole restore, and the command waits even with --detach.",
             "A stack that was removed comes back whole, with its variables, keys, secrets and images.",
         ],
         examples: [
@@ -112,10 +112,11 @@ enum BackupRestore: Command {
                 query: scope.query + (backupID.map { [("backup", $0)] } ?? []), method: .post, json: request)
         }
         var plans: [OperationSummary] = []
+        var missingVolumes: EngineError?
         do { plans = try await send(isPlan: true, backupID: arguments.value("backup")) } catch let error as EngineError
             where error.isNotFound && keys != nil
         {
-            session.console.line(Terminal.harmless("no volume is restored: \(error.message)"))
+            missingVolumes = error
         }
         for plan in plans {
             session.console.line(
@@ -124,6 +125,15 @@ enum BackupRestore: Command {
             session.console.warn(of: plan.warnings)
         }
         let changedKeys = try await keys?.plan(from: plans.first?.backupID ?? arguments.value("backup"), in: session)
+        if let missingVolumes {
+            // The plan of the keys has found a backup of the stack.
+            let isAboutBackup: Bool = ["there is no backup", "the backup "].contains {
+                missingVolumes.message.hasPrefix(bytes: $0)
+            }
+            let reason: String = isAboutBackup ? "the backup has none of this stack" : missingVolumes.message
+            session.console.line(Terminal.harmless("no volume is restored: \(reason)"))
+            if changedKeys == nil { session.console.line("the keys are the same as in the backup") }
+        }
         guard !arguments.flag("plan") else { return }
         let replacing = plans.filter { !$0.source.isEmpty }
         let isLoading = plans.contains { $0.loads != nil }
@@ -132,12 +142,31 @@ enum BackupRestore: Command {
             let warning = lost.map { "If \($0) is lost, turn it off first. " }.joined()
             try await arguments.confirm("\(warning)Go back to this backup?", in: session)
         }
-        let begun = plans.isEmpty ? [] : try await send(isPlan: false, backupID: plans.first?.backupID)
-        let waits = !arguments.flag("detach") && !begun.isEmpty
-        if waits { try await OperationWait.run(begun, in: session) }
-        // After the volumes, so that a failed or cancelled restore leaves the keys as they are.
-        try await changedKeys?.run(in: session)
-        guard waits else { return }
+        var begun: [OperationSummary] = []
+        func restoreVolumes(waits: Bool) async throws {
+            guard !plans.isEmpty else { return }
+            begun = try await send(isPlan: false, backupID: plans.first?.backupID)
+            if waits { try await OperationWait.run(begun, in: session) }
+        }
+        if let changedKeys {
+            try await KeyUsers(stack: changedKeys.stack, session: session).whileStopped(
+                volumes: {
+                    // A stopped service can count as renamed, and its backup would then go to another volume.
+                    let current = plans.isEmpty ? [] : try await send(isPlan: true, backupID: plans.first?.backupID)
+                    guard current.map(\.volumes) == plans.map(\.volumes), current.map(\.loads) == plans.map(\.loads)
+                    else {
+                        throw Failure(
+                            "the plan has changed while the services stopped, so nothing was restored",
+                            hint:
+                                "Run 'clusterctl stack stop \(changedKeys.stack)', and repeat the command to see the new plan."
+                        )
+                    }
+                    try await restoreVolumes(waits: true)
+                }, keys: { try await changedKeys.run(in: session) })
+        } else {
+            try await restoreVolumes(waits: !arguments.flag("detach"))
+        }
+        guard !arguments.flag("detach") else { return }
         try await LoadWait.run(for: begun.flatMap { $0.loads ?? [] }, in: session)
     }
 

@@ -19,7 +19,16 @@ enum StackServiceEdit {
         _ arguments: Arguments, _ session: Session, verb: String, wakes: Bool = false, order: DependentsFirst? = nil,
         edit: (inout ServiceSpec) -> Void
     ) async throws -> [String] {
-        let stack = arguments.positionals[0]
+        try await run(
+            arguments.positionals.dropFirst(), of: arguments.positionals[0], session, verb: verb, wakes: wakes,
+            order: order, edit: edit)
+    }
+
+    /// The same for the services with these names in the stack's files; for all if there are none.
+    static func run(
+        _ names: ArraySlice<String> = [], of stack: String, _ session: Session, verb: String, wakes: Bool = false,
+        order: DependentsFirst? = nil, edit: (inout ServiceSpec) -> Void
+    ) async throws -> [String] {
         let releases = try await session.engine.releases(of: stack)
         if let release = releases.last, release.state == .applying {
             throw Failure("release \(release.number) of \(stack) is being rolled out", hint: releases.waitAdvice)
@@ -36,7 +45,7 @@ enum StackServiceEdit {
                 changed.append(service.id)
             }
         }
-        let services = try await StackServiceNames.choose(arguments.positionals.dropFirst(), of: stack, session)
+        let services = try await StackServiceNames.choose(names, of: stack, session)
             .filter { !$0.spec.isOneTimeCommand }
         if let order {
             try await order.run(services, stop: change)
