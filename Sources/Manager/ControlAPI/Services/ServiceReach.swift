@@ -99,9 +99,11 @@ package struct ServiceReach: Sendable {
     }
 
     private func checkDiscoveryGrants(in labels: [String: String]?) throws {
-        guard let rule = DiscoveryLabel.rules(in: labels).first(where: { view.policy?.includes($0) == false }) else {
-            return
+        let refused: AccessPolicy.Rule? = DiscoveryLabel.rules(in: labels).first { rule in
+            view.policy?.includes(rule) == false
+                && !AccessPolicy(rules: view.stackKeyRules(for: rule.key ?? rule.prefix)).includes(rule)
         }
+        guard let rule = refused else { return }
         let name = rule.key ?? "\(rule.prefix ?? "")*"
         throw Refusal(
             .forbidden,

@@ -26,7 +26,7 @@ struct AccessGate: Sendable {
         var request = request
         let route = self.route(request)
         if route.rights.audit != .nothing { await request.peer.findPerson(on: calls.time) }
-        let caller = try Caller(request, tokens)
+        let caller = try Caller(request, tokens).withStackKeys(for: request, tokens)
         // A connection may outlive the manager that the node was. Nobody would tell it that the certificate was taken back.
         if isRootOfCluster, case .client = caller.identity, tokens() == nil {
             throw HTTPError(

@@ -58,7 +58,9 @@ struct AccessTokens: Sendable {
     func caller(onDiscoveryPort request: HTTPRequest) throws(HTTPError) -> Caller? {
         guard tokens.count > userCount else { return nil }
         if let word = Self.word(of: request) {
-            do { return Caller(try find(word)) } catch { throw Self.unknownToConsul }
+            do { return Caller(try find(word)).withStackKeys(for: request) { self } } catch {
+                throw Self.unknownToConsul
+            }
         }
         return anonymous.map { Caller($0) }
     }

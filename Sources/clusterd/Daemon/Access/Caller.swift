@@ -5,6 +5,7 @@ import Discovery
 import DockerAPI
 import HTTP
 import Model
+import Planning
 import Platform
 
 /// A caller of the API, and its rights.
@@ -29,7 +30,7 @@ struct Caller: Sendable, Equatable {
     }
 
     let identity: Identity
-    let right: Right
+    private(set) var right: Right
     /// The id of the token that it shows.
     private(set) var tokenID: String?
     /// When the token, or the client's certificate, ends by itself.
@@ -66,6 +67,18 @@ struct Caller: Sendable, Equatable {
         self.init(identity: .task(id: task.taskID, service: task.serviceName), right: .policy(task.policy))
     }
 
+    /// The caller of a request for keys, with its rights to the keys of the stacks that it may deploy.
+    func withStackKeys(for request: HTTPRequest, _ tokens: () -> AccessTokens?) -> Caller {
+        guard case .policy(var policy) = right, let tokenID, !isAnonymous, policy.mayAllow(.write, .service),
+            request.path.hasPrefix(bytes: "/v1/kv/") || request.path == Self.transactionPath,
+            !policy.allows(.write, .key), let view = tokens()?.view(ofToken: tokenID)
+        else { return self }
+        policy.rules += view.stackKeyRules(for: DiscoveryAPI.rights(for: request).need?.key)
+        var caller = self
+        caller.right = .policy(policy)
+        return caller
+    }
+
     /// Whether this is a caller without a token where tokens are needed.
     var isAnonymous: Bool { identity == .token(AccessToken.anonymous) }
 
@@ -81,7 +94,7 @@ struct Caller: Sendable, Equatable {
             return false
         }
         if let session, token.session(session, now: known.now) == nil { return false }
-        let present = Caller(token)
+        let present = Caller(token).withStackKeys(for: request) { known }
         do {
             try present.check(request, against: rights)
             return true

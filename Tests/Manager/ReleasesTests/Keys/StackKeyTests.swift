@@ -170,6 +170,29 @@ import Testing
         }
     }
 
+    @Test func deployerUsesAndGrantsOnlyTheKeysOfItsStacks() async throws {
+        try await withShop { users, _ in
+            try await users.add("anna", Role(.deployer, stacks: ["shop", "blog"]))
+            try await users.add("vera", Role(.viewer, stacks: ["shop"]))
+            func prefixes(of person: String, _ key: String?) throws -> [String] {
+                try AccessView(users.snapshot, tokenID: person).stackKeyRules(for: key).compactMap(\.prefix)
+            }
+            #expect(try prefixes(of: "anna", nil) == ["martlet/stacks/blog/", "martlet/stacks/shop/"])
+            #expect(try prefixes(of: "anna", "martlet/stacks/shop2/a").isEmpty)
+            #expect(try prefixes(of: "vera", nil).isEmpty)
+            for key in ["martlet/stacks/shop/a", "martlet/stacks/free/a"] {
+                #expect(try prefixes(of: "red", key).isEmpty)
+            }
+            let label = "martlet.discovery.keys.write: "
+            for refused in ["'martlet/stacks/shop*'", "martlet/stacks/shop2/", "martlet/stacks/"] {
+                await #expect(throws: (any Error).self) {
+                    try await users.deploy("blog", Self.compose(label + refused), as: "anna")
+                }
+            }
+            try await users.deploy("blog", Self.compose(label + "martlet/stacks/shop/"), as: "anna")
+        }
+    }
+
     @Test func onlyAnAdministratorRaisesALimit() async throws {
         try await StackUsers.run { users in
             try await users.add("anna", Role(.deployer, stacks: ["shop"]))
