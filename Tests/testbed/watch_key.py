@@ -11,6 +11,6 @@ while True:
     try:
         index, entry = client.kv.get(os.environ["MARTLET_KEY_PREFIX"] + "colour", index=index)
         print("colour:", entry["Value"].decode() if entry else "none", flush=True)
-    except (consul.ConsulException, OSError) as error:
+    except (consul.ConsulException, OSError, ValueError) as error:
         print("retry:", error, flush=True)
         time.sleep(1)

@@ -51,6 +51,6 @@ while True:
             leads_until = 0
     except consul.NotFound:
         session, leads_until = None, 0
-    except (consul.ConsulException, OSError) as error:
+    except (consul.ConsulException, OSError, ValueError) as error:  # ValueError: the stack is at a limit
         print("cannot reach the store:", error, flush=True)
     time.sleep(1)

@@ -47,7 +47,7 @@ final class TaskSockets: TaskDiscovery {
 
         private func task(of request: HTTPRequest) -> TaskCaller? {
             guard let token = DiscoveryAPI.token(of: request).map({ Array($0.utf8) }) else {
-                return TaskSockets.needsNoToken(request) ? tasks.withLock { $0.count == 1 ? $0[0].task : nil } : nil
+                return TokenlessRequests.contains(request) ? tasks.withLock { $0.count == 1 ? $0[0].task : nil } : nil
             }
             return tasks.withLock { $0.first { Digest.constantTimeEqual($0.token, token) }?.task }
         }
@@ -112,14 +112,6 @@ final class TaskSockets: TaskDiscovery {
     /// The path of the network namespace of a task that is served here; nil once it has exited.
     func namespacePath(of taskID: String) -> String? {
         sandboxes.withLock { $0.values.first { $0.callers.has(taskID) }?.path }
-    }
-
-    /// python-consul 0.7 sends no token when it creates, renews or destroys a session. These requests reveal and lock
-    /// nothing, and the last two need the session's ID, which is as secret as the token.
-    private static func needsNoToken(_ request: HTTPRequest) -> Bool {
-        let parts = request.path.split(byte: "/")
-        return request.method == .put && (3...4).contains(parts.count) && parts.starts(with: ["v1", "session"])
-            && ["create", "renew", "destroy"].contains(parts[2])
     }
 
     /// Runs on a thread in the sandbox's network namespace.
