@@ -3,6 +3,7 @@ import Platform
 import TestSupport
 import Testing
 
+@testable import Agent
 @testable import DNS
 
 struct QueryResponderTests {
@@ -71,6 +72,25 @@ struct QueryResponderTests {
             #expect(try ask(name) == nil, "\(name)")
         }
         #expect(try ask("web.service.consul", .srv) == nil)
+    }
+
+    @Test func tagsOfALeaderCheckLeadToTasksOnTheSameNetwork() throws {
+        let domain = try #require(ServiceDomain("consul dc1 127.0.0.1:8600"))
+        var leader = try NameTableTests.endpoint("t1", of: "db", "10.0.1.11")
+        leader.role = .leader
+        var follower = try NameTableTests.endpoint("t2", of: "db", "10.0.1.12", ready: false)
+        follower.role = .follower
+        func ask(_ tag: String, among endpoints: [Endpoint]) throws -> [IPv4Address]? {
+            let network = try NameTableTests.network(
+                "n", "app", subnet: "10.0.1.0/24", endpoints: endpoints,
+                services: [VirtualService(id: "id-db", name: "db", address: IPv4Address("10.0.1.2"))])
+            let table = NameTable(NameState(NetworkState(revision: 1, networks: [network]), nodeID: "n1"))
+            return domain.tasks(try DomainName("\(tag).db.service.consul"), in: table.view(of: ["n"]))?.ipv4
+        }
+        #expect(try ask("leader", among: [leader, follower]) == [leader.address])
+        #expect(try ask("follower", among: [leader, follower]) == [follower.address])
+        #expect(try ask("leader", among: [follower]) == [])
+        #expect(try ask("blue", among: [leader, follower]) == nil)
     }
 
     @Test func foreignNamesAreForwarded() throws {

@@ -47,8 +47,7 @@ struct QueryResponder {
         reply.isAuthoritative = true
         switch view.resolve(question.name) {
         case .foreign:
-            guard [.a, .aaaa].contains(question.type), let tasks = domain?.tasks(question.name),
-                case .addresses(let addresses) = view.resolve(tasks)
+            guard [.a, .aaaa].contains(question.type), let addresses = domain?.tasks(question.name, in: view)
             else { return .forward(query) }
             reply.answers = records(question, addresses, using: &random)
         case .absent:

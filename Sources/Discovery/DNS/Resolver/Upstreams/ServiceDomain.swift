@@ -47,11 +47,24 @@ public struct ServiceDomain: Sendable, Equatable {
 
     func contains(_ name: DomainName) -> Bool { name.isWithin(domain) }
 
-    /// What the tasks of a service are called on their own networks, for a name such as `web.service.consul`.
-    func tasks(_ name: DomainName) -> DomainName? {
+    /// The addresses of a service's tasks on the networks of `view`, for a name such as `web.service.consul`. Nil if it is on none
+    /// of them, and for other tags than those of a leader check, which only the server knows.
+    func tasks(_ name: DomainName, in view: NameView) -> NameTable.Addresses? {
         guard contains(name),
-            case .service(let service, nil) = DirectoryName(name.lowercased, domain: domain, datacenter: datacenter)
+            case .service(let service, let tag) = DirectoryName(name.lowercased, domain: domain, datacenter: datacenter)
         else { return nil }
-        return try? DomainName(labels: ["tasks".utf8, service.utf8].map { Array($0) })
+        func addresses(_ group: String) -> NameTable.Addresses? {
+            guard let name = try? DomainName(labels: [group.utf8, service.utf8].map { Array($0) }),
+                case .addresses(let addresses) = view.resolve(name)
+            else { return nil }
+            return addresses
+        }
+        guard let tag else { return addresses("tasks") }
+        guard ["leader", "follower"].contains(tag), let all = addresses("tasks"), let followers = addresses("followers")
+        else { return nil }
+        let wantsFollowers: Bool = tag == "follower"
+        return NameTable.Addresses(
+            ipv4: all.ipv4.filter { followers.ipv4.contains($0) == wantsFollowers },
+            ipv6: all.ipv6.filter { followers.ipv6.contains($0) == wantsFollowers })
     }
 }
