@@ -1,31 +1,22 @@
-"""A Django application with a connection pool. It knows nothing of failovers: it reads DATABASE_URL, and no more.
+"""A Django application with a connection pool. It knows nothing of failovers, and uses DATABASE_URL as it is.
 
 POST /NAME stores a row, and returns the timeline of the server that committed it.
 """
-import os
-from urllib.parse import urlsplit
-
 from django.conf import settings
 from django.core.wsgi import get_wsgi_application
-from django.db import models
-from django.db.models.expressions import RawSQL
+from django.db import connection
 from django.http import HttpResponse
 from django.urls import path
 
-url = urlsplit(os.environ["DATABASE_URL"])
-settings.configure(ROOT_URLCONF=__name__, ALLOWED_HOSTS=["*"], SECRET_KEY="test", DATABASES={"default": {
-    "ENGINE": "django.db.backends.postgresql", "HOST": url.hostname, "PORT": url.port, "NAME": url.path[1:],
-    "USER": url.username, "PASSWORD": url.password, "CONN_HEALTH_CHECKS": True, "OPTIONS": {"pool": True}}})
+settings.configure(ROOT_URLCONF=__name__, ALLOWED_HOSTS=["*"], SECRET_KEY="test", USE_TZ=True,
+                   DATABASES={"default": {"ENGINE": "pooled", "NAME": "shop"}})
 application = get_wsgi_application()
 
 
-class Row(models.Model):
-    name = models.TextField(primary_key=True)
-    timeline = models.TextField(db_default=RawSQL("left(pg_walfile_name(pg_current_wal_lsn()), 8)", []))
-
-    class Meta:
-        app_label = "shop"
-        db_table = "rows"
+def store(request, name):
+    with connection.cursor() as cursor:
+        cursor.execute("INSERT INTO rows VALUES (%s) RETURNING timeline", [name])
+        return HttpResponse(cursor.fetchone()[0])
 
 
-urlpatterns = [path("<name>", lambda request, name: HttpResponse(Row.objects.create(name=name).timeline))]
+urlpatterns = [path("<name>", store)]

@@ -133,7 +133,7 @@ class Archiver:
             shutil.copyfile(wal.DIRECTORY / name, copy)
             # PostgreSQL renames a segment before it overwrites it.
             (wal.DIRECTORY / name).stat()
-            self.run("archive-push", copy)
+            self.run("--reset-archive-push-queue-max", "archive-push", copy)
             log(f"added {name} to the archive")
             return True
         except FileNotFoundError:

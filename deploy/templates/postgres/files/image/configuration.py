@@ -56,8 +56,6 @@ def shared() -> dict[str, Any]:
         # 20 seconds are Patroni's minimum. loop_wait + 2 * retry_timeout must fit into it.
         "ttl": 20, "loop_wait": 2, "retry_timeout": 9,
         "synchronous_mode": True,
-        # With two members, the strict mode would stop all writes when either is lost.
-        "synchronous_mode_strict": members() == 3,
         "failsafe_mode": True,
         # A failover is faster than crash recovery.
         "primary_start_timeout": 0,
@@ -99,7 +97,8 @@ def patroni() -> dict[str, Any]:
     login = {"username": ROLE, "password": secret("role")}
     return {
         "name": peers.own_name(), "namespace": variable("MARTLET_KEY_PREFIX") + "patroni", "scope": "db",
-        "log": {"deduplicate_heartbeat_logs": True},
+        # At the level INFO, Patroni logs a line every two seconds.
+        "log": {"level": "WARNING"},
         "consul": {"host": variable("CONSUL_HTTP_ADDR"), "token": variable("CONSUL_HTTP_TOKEN"), "checks": []},
         "restapi": {
             "listen": f"0.0.0.0:{peers.PATRONI_PORT}", "connect_address": f"{host}:{peers.PATRONI_PORT}",

@@ -26,6 +26,7 @@ class Monitor:
         self.status: dict[str, Any] = {}
         self.archiver: Archiver | None = None
         self.is_set_up = False
+        self.has_set_strict_mode = False
         # When this member was last the primary or a current standby.
         self.current_at = float("-inf")
         self.position = (0, time.monotonic())
@@ -40,10 +41,13 @@ class Monitor:
         return self.is_running() and (self.is_primary() or time.monotonic() < self.current_at + GRACE_SECONDS)
 
     def poll(self) -> None:
+        was_primary = self.is_primary()
         try:
             self.status = peers.patroni("/patroni")
         except Failure:
             self.status = {}
+        if self.is_primary() != was_primary:
+            log("this member is no longer the primary" if was_primary else "this member is the primary")
 
     def watch(self) -> None:
         self.report.set_problem("restart", self.status.get("pending_restart") and (
@@ -54,9 +58,10 @@ class Monitor:
             self.watch_standbys()
             self.watch_disk()
             self.set_up()
+            self.set_strict_mode()
             self.report.drill = drill.last()
         else:
-            self.is_set_up = False
+            self.is_set_up = self.has_set_strict_mode = False
             self.report.set_problem("standbys", None)
             self.watch_replication()
 
@@ -89,6 +94,13 @@ class Monitor:
             peers.patroni("/config", "PATCH", configuration.shared())
             query("ALTER ROLE postgres PASSWORD %s", variable("POSTGRES_PASSWORD"), wait_for_standby=False)
             self.is_set_up = True
+
+    def set_strict_mode(self) -> None:
+        """In the strict mode, commits wait while there is no standby. So it needs three members that have the data."""
+        is_strict = configuration.members() == 3
+        if not self.has_set_strict_mode and (not is_strict or len(self.standbys(self.status)) >= 2):
+            peers.patroni("/config", "PATCH", {"synchronous_mode_strict": is_strict})
+            self.has_set_strict_mode = True
 
     def watch_replication(self) -> None:
         if not data_directory.exists():
