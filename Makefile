@@ -50,7 +50,7 @@ help:
 	@echo 'make bench-kv   only keys and the catalog, beside etcd and Consul'
 	@echo 'make bench-names   the DNS server, beside dnsmasq and knot; make bench-catalog: how quickly health is known, and 100,000 instances'
 	@echo 'make bench-proxy   routes, beside a plain HAProxy, Caddy and Traefik'
-	@echo 'make bench-volumes   moves, failover and backups of PostgreSQL, and the cost of copies'
+	@echo 'make bench-volumes   moves, failover and backups of PostgreSQL, the cost of copies, and the template postgres'
 	@echo 'make bench-deploy   git push and rollback of the example shop, beside docker-compose; large stacks'
 	@echo 'make bench-dashboard   the page in Chromium: first picture, delay of changes, idle pages'
 	@echo 'make bench-provision   three empty hosts to a cluster, through ssh'
@@ -208,8 +208,10 @@ bench-proxy: release
 	deploy/bench/proxy
 
 bench-volumes: release
-	@$(DEPS) bench
+	@$(DEPS) bench test long
 	deploy/bench/volumes
+	deploy/bench/postgres
+	BUILT=.build/release SEED=0 AWAY=180 PARTS= Tests/Long/postgres
 
 bench-deploy: release
 	@$(DEPS) bench test long
