@@ -28,6 +28,9 @@ services:
       - /run/postgresql:mode=1777
     shm_size: 256m
     stop_grace_period: 1m
+    # A primary that stops archives its last WAL.
+    depends_on:
+      archive: {condition: service_started, required: false}
     deploy:
       replicas: ${members}
       placement:

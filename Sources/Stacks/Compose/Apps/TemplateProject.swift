@@ -70,7 +70,9 @@ package struct TemplateProject {
             let value = try values.value(of: entry, isVariable: false)
             environment[entry.name] = choices.variables[entry.name]?.value == value ? value : secure.secured(value)
         }
-        var contents = template.files ?? [:]
+        // These have no placeholders, so a password that occurs in one does so by chance.
+        files = template.files ?? [:]
+        var contents: [String: String] = [:]
         for (path, text) in settings.files {
             contents["files/" + path] = secure.secured(try values.expand(text, named: path, in: .file))
         }

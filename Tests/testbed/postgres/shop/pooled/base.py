@@ -4,7 +4,9 @@ import os
 from django.db.backends.postgresql import base, psycopg_any
 from psycopg_pool import ConnectionPool
 
-pool = ConnectionPool(os.environ["DATABASE_URL"], check=ConnectionPool.check_connection, open=True)
+# The pool doubles a pause after each broken connection and each failed attempt, which would count as an outage.
+pool = ConnectionPool(os.environ["DATABASE_URL"], min_size=1, max_size=8, reconnect_timeout=5,
+                      check=ConnectionPool.check_connection, open=True)
 
 
 class DatabaseWrapper(base.DatabaseWrapper):

@@ -67,12 +67,12 @@ class Repository:
                     raise Failure("cannot read the archive: " + " ".join(status["message"].split()))
         return {stanza["name"]: stanza["backup"] for stanza in stanzas}
 
-    def files(self, directory: str) -> list[str]:
-        return self.run("repo-ls", directory).split()
+    def files(self, *directory: str) -> list[str]:
+        return self.run("repo-ls", *directory).split()
 
     def read_end(self, stanza: str) -> dict[str, Any] | None:
         """The `time` and the `lsn` up to which the archive is known to have all commits."""
-        if f"{stanza}.end" not in self.files("."):
+        if f"{stanza}.end" not in self.files():
             return None
         return json.loads(self.run("repo-get", "--raw", f"{stanza}.end"))
 
