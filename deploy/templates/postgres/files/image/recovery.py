@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import Any
 
 from common import MB, RUN, VOLUME, Failure, parse_timestamp, size, timestamp
-from data_directory import clear
+from data_directory import clear, sync
 from database import query
 from repository import Repository
 from wal import PAGE_HEADER
@@ -77,6 +77,10 @@ def restored(plan: Plan, directory: Path) -> Iterator[None]:
 def recover(plan: Plan, directory: Path, servers: contextlib.ExitStack) -> None:
     options = [f"--stanza={plan.stanza}", f"--pg1-path={directory}", f"--lock-path={SCRATCH}", "--process-max=2"]
     plan.repository.run(*options, f"--set={plan.backup['label']}", "restore", timeout=None)
+    # Patroni leaves empty recovery targets in the file, and PostgreSQL counts them as further targets.
+    file = directory / "postgresql.conf"
+    file.write_text(re.sub(r"(?m)^recovery_target.*\n", "", file.read_text()))
+    sync(file)
     fetch = [*plan.repository.command, *options, "--archive-async", f"--spool-path={SCRATCH}", "archive-get %f %p"]
     settings = {"restore_command": " ".join(fetch)}
     if plan.target is not None:
