@@ -15,13 +15,13 @@ def read_input() -> dict[str, Any]:
     name = request["Name"]
     if not re.fullmatch(r"[A-Za-z0-9_-]{1,63}", name) or name in RESERVED or name.startswith("pg_"):
         raise Failure(f"'{name}' cannot be the name of a database. Choose another one with --database")
-    if query("SELECT FROM pg_roles WHERE rolname = %s AND rolsuper", name):
+    if query("SELECT 1 FROM pg_roles WHERE rolname = %s AND rolsuper", name):
         raise Failure(f"the user {name} is a superuser. Choose another name with --database")
     return request
 
 
 def has_role(name: str) -> bool:
-    return bool(query("SELECT FROM pg_roles WHERE rolname = %s", name))
+    return bool(query("SELECT 1 FROM pg_roles WHERE rolname = %s", name))
 
 
 def connect() -> None:
@@ -29,7 +29,7 @@ def connect() -> None:
     name = request["Name"]
     password = secret(f"client {name}")[:32]
     query(f'{"ALTER" if has_role(name) else "CREATE"} ROLE "{name}" LOGIN PASSWORD %s', password)
-    if not query("SELECT FROM pg_database WHERE datname = %s", name):
+    if not query("SELECT 1 FROM pg_database WHERE datname = %s", name):
         query(f'CREATE DATABASE "{name}" OWNER "{name}"')
     query(f'REVOKE CONNECT, TEMPORARY ON DATABASE "{name}" FROM PUBLIC')
     hosts = {request["Variable"]: request["Host"],
