@@ -92,13 +92,9 @@ extension FilterEncoder {
             number(NFTA_CT_KEY, Self.key(key, family).rawValue)
             writer.value(NFTA_CT_DIRECTION, UInt8(isOfReply ? 1 : 0))
         case .destinationAddressType(let register):
-            number(NFTA_FIB_DREG, register)
-            number(NFTA_FIB_RESULT, NFT_FIB_RESULT_ADDRTYPE.rawValue)
-            number(NFTA_FIB_FLAGS, NFTA_FIB_F_DADDR.rawValue)
+            route(&writer, NFT_FIB_RESULT_ADDRTYPE, by: NFTA_FIB_F_DADDR.rawValue, into: register)
         case .reversePath(let register):
-            number(NFTA_FIB_DREG, register)
-            number(NFTA_FIB_RESULT, NFT_FIB_RESULT_OIF.rawValue)
-            number(NFTA_FIB_FLAGS, NFTA_FIB_F_SADDR.rawValue | NFTA_FIB_F_IIF.rawValue)
+            route(&writer, NFT_FIB_RESULT_OIF, by: NFTA_FIB_F_SADDR.rawValue | NFTA_FIB_F_IIF.rawValue, into: register)
         case .bitwiseAnd(let register, let mask):
             number(NFTA_BITWISE_SREG, register)
             number(NFTA_BITWISE_DREG, register)
@@ -140,6 +136,14 @@ extension FilterEncoder {
         case .reject(let kind): rejection(&writer, kind, family)
         case .masquerade, .notrack, .counter: break
         }
+    }
+
+    private static func route(
+        _ writer: inout NetlinkWriter, _ result: nft_fib_result, by flags: UInt32, into register: UInt32
+    ) {
+        writer.value(NFTA_FIB_DREG, register.bigEndian)
+        writer.value(NFTA_FIB_RESULT, result.rawValue.bigEndian)
+        writer.value(NFTA_FIB_FLAGS, flags.bigEndian)
     }
 
     private static func key(_ key: FilterExpression.TupleKey, _ family: FilterTable.Family) -> nft_ct_keys {
