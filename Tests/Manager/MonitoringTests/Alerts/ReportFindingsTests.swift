@@ -27,6 +27,9 @@ struct ReportFindingsTests {
     private mutating func deploy(_ labels: [String: String] = [:]) throws {
         try cluster.world.add("db") {
             $0.mode = .replicated(2)
+            $0.taskTemplate.containerSpec?.mounts = [
+                Mount(type: .volume, source: "data-{{.Task.Slot}}", target: "/data")
+            ]
             $0.labels = labels.merging(["martlet.report": "state"]) { $1 }
         }
         try cluster.world.settle()
