@@ -16,8 +16,16 @@ import Testing
         #expect(try PackedEndpoints(decoding: PackedEndpoints(Self.endpoints).encoded).endpoints == Self.endpoints)
     }
 
+    @Test func rolesAreReadAsTheyWereWritten() throws {
+        var endpoints = Self.endpoints
+        for (index, role) in [Endpoint.Role.leader, .follower, .candidate, .unready].enumerated() {
+            endpoints[index].role = role
+        }
+        #expect(try PackedEndpoints(decoding: PackedEndpoints(endpoints).encoded).endpoints == endpoints)
+    }
+
     /// A new member must be packed too, behind a new feature.
-    @Test func allMembersArePacked() { #expect(Mirror(reflecting: Self.endpoints[0]).children.count == 9) }
+    @Test func allMembersArePacked() { #expect(Mirror(reflecting: Self.endpoints[0]).children.count == 10) }
 
     @Test func damagedBytesAreRefusedOrGiveValidEndpoints() async throws {
         try await Mutator([PackedEndpoints(Self.endpoints).encoded], spice: [[255, 255, 255, 255]], seed: 1).feed {
