@@ -31,13 +31,22 @@ enum StackKeyRules {
         for kind in DiscoveryLimits.Kind.allCases where new[kind] > max(old[kind], kind.standard) {
             try view.check(.admin, .service, with: spec.labels, for: "a \(kind.rawValue) above \(kind.standard)")
         }
-        // The record of a removed stack protects its keys. A service without a stack has no record.
-        guard !isSameOwner, spec.stack == nil, let owner = spec.keyOwner, view.snapshot.keyCount(of: owner) > 0,
-            view.policy?.allows(.write, .key, key: owner.prefix, isSingle: false) == false
+        if !isSameOwner, let owner = spec.keyOwner { try checkExistingKeys(of: owner, in: view) }
+    }
+
+    /// Refuses to take a free name that has keys already, unless the caller may write them. A stack's record or services protect its keys.
+    static func checkExistingKeys(of owner: KeyOwner, in view: AccessView) throws {
+        guard view.policy?.allows(.write, .key, key: owner.prefix, isSingle: false) == false,
+            view.snapshot.keyCount(of: owner) > 0
         else { return }
+        if case .stack(let name) = owner {
+            let isTaken =
+                view.snapshot.get(StackSettings.self, name) != nil || !view.snapshot.services(of: name).isEmpty
+            if isTaken || !view.stackKeyRules(for: owner.prefix).isEmpty { return }
+        }
         throw Refusal(
             .forbidden,
-            "Permission denied: an earlier \(owner) has left keys, which the caller may not write. Choose another name, or ask an "
+            "Permission denied: the \(owner) has keys already, which the caller may not write. Choose another name, or ask an "
                 + "administrator to run 'clusterctl kv rm --recurse \(owner.prefix)'")
     }
 }

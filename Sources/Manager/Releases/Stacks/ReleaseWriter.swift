@@ -278,6 +278,7 @@ struct ReleaseWriter: Sendable {
         if view.snapshot.releases(of: stack).isEmpty {
             try view.checkClaim(of: view.snapshot.get(StackSettings.self, stack))
             try view.checkClaim(ofServicesIn: spec.stack)
+            try StackKeyRules.checkExistingKeys(of: .stack(stack), in: view)
         }
         for service in spec.stack.services { try view.check(.write, .service, with: service.spec.labels) }
         guard view.policy?.mayAllow(.read, .task) ?? true else {

@@ -137,6 +137,7 @@ enum StackSettingsRoutes {
                 "the stack \(given.id) or its volumes exist, and are no preview of the branch \(preview.branch)")
         }
         try view.snapshot.refuseLeftData(of: former)
+        try StackKeyRules.checkExistingKeys(of: .stack(given.id), in: view)
         guard given.preview != nil || former.preview?.hasData != true else {
             throw Refusal(.invalid, "the preview \(given.id) has data of another stack, and must stay a preview")
         }

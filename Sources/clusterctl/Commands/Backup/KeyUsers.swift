@@ -15,7 +15,9 @@ struct KeyUsers {
     /// If the volumes fail, the keys stay as they are. If the keys fail, the services stay stopped.
     func whileStopped(volumes: () async throws -> Void, keys: () async throws -> Void) async throws {
         let restart: String = "'clusterctl stack start \(stack)' starts the services"
-        session.console.line("stopping the services that use the keys. If this command is interrupted, \(restart)")
+        session.console.line(
+            "stopping the services that use the keys. If this command is interrupted, repeat it. Afterwards, \(restart)"
+        )
         var stopped: Set<String?> = []
         do {
             _ = try await StackServiceEdit.run(of: stack, session, verb: "stopped") { spec in

@@ -170,6 +170,17 @@ import Testing
         }
     }
 
+    @Test func teamCannotTakeAFreeNameThatHasKeys() async throws {
+        try await withShop { users, api in
+            func take() throws {
+                try StackKeyRules.checkExistingKeys(of: .stack("free"), in: AccessView(users.snapshot, tokenID: "red"))
+            }
+            try take()
+            try await api.send(.put, "/v1/kv/martlet/stacks/free/password")
+            #expect(throws: Refusal.self) { try take() }
+        }
+    }
+
     @Test func deployerUsesAndGrantsOnlyTheKeysOfItsStacks() async throws {
         try await withShop { users, _ in
             try await users.add("anna", Role(.deployer, stacks: ["shop", "blog"]))
