@@ -192,6 +192,8 @@ import Testing
         plain.placement = nil
         plain.networks = [.init(target: "appnet", aliases: ["x"])]
         plain.restartPolicy = nil
+        // The API derives them from the service's labels.
+        plain.checks = nil
         plain.resources?.reservations?.genericResources = nil
         var world = try World(seed: 3, nodes: 1)
         try world.change(Node.self, "node1") { $0.dispatchLevel = DispatchLevel.current }
@@ -207,6 +209,7 @@ import Testing
             next.placement = nil
             next.networks = plain.networks
             next.restartPolicy = nil
+            next.checks = nil
             next.resources?.reservations?.genericResources = nil
             guard !next.means(plain) else { continue }
             for spec in [next, plain] {
