@@ -6,7 +6,7 @@ struct HeldFiles: Sendable {
     private var contents: [String: AssignedFile] = [:]
     /// Whether a manager has said all that the node needs, since the daemon began.
     private var isComplete = false
-    /// By task ID. The last token is kept after it expires, so that the node can restart its task without a manager.
+    /// The tokens by task ID. An expired one is kept, so that the node can restart its task without a manager.
     var identityTokens: [String: String] = [:]
 
     mutating func take(_ files: [AssignedFile]) {

@@ -6,7 +6,7 @@ struct IdentitySchedule {
     /// The wait before a request without a response is repeated.
     static let retry: Duration = .seconds(5)
 
-    /// By task ID. A task without an entry is due at once.
+    /// The time of the next request, by task ID. A task without an entry is due at once.
     private var due: [String: Duration] = [:]
     /// A flag, so that a response that was already on its way cannot cancel the renewal.
     private var renewsAll = false

@@ -9,7 +9,7 @@ struct KeyUsage: TreeElement {
 
     let prefix: [UInt8]
     var count = 0
-    /// Of the keys and their values.
+    /// The bytes of the keys and their values.
     var bytes = 0
 
     var treeKey: ArraySlice<UInt8> { prefix[...] }

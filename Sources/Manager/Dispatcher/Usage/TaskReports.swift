@@ -14,7 +14,7 @@ package struct TaskReports: Sendable {
         let time: Timestamp
     }
 
-    /// By node and task, so that a node can report only for its own tasks.
+    /// The reports by node and task, so that a node can report only for its own tasks.
     private var nodes: [String: [String: Entry]] = [:]
 
     /// - Parameter run: nil if the task is gone.

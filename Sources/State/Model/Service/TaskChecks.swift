@@ -39,7 +39,7 @@ public struct TaskChecks: Codable, Sendable, Equatable {
     public static let readinessLabel = "martlet.ready"
     public static let leaderLabel = "martlet.leader"
     public static let handoverLabel = "martlet.leader.handover"
-    /// From 100 ms to an hour, in nanoseconds.
+    /// The allowed times in nanoseconds, from 100 ms to an hour.
     private static let times: ClosedRange<Int64> = 100_000_000...3_600_000_000_000
     private static let retries = 1...1_000
 

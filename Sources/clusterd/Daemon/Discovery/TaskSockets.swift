@@ -59,7 +59,7 @@ final class TaskSockets: TaskDiscovery {
 
     private let node: DiscoveryNode
     private let workers: LoopPool?
-    /// By the inode of the network namespace. A task that restarts has a new namespace at the same path.
+    /// The sandboxes by the inode of their network namespace. A task that restarts has a new namespace at the same path.
     private let sandboxes = Mutex<[UInt64: Sandbox]>([:])
 
     /// - Parameter workers: serve the connections; the node's loop if nil.
