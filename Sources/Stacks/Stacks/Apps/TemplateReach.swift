@@ -9,7 +9,7 @@ package enum TemplateReach {
     ///
     /// - Parameters:
     ///   - chosen: the labels that the installation has added, by the names of the services in the file.
-    ///   - isBuiltIn: whether the template comes with Martlet. Its builds need no agreement.
+    ///   - isBuiltIn: whether the template comes with Martlet. Its builds and labels need no agreement.
     package static func requests(of stack: Stack, chosen: [String: [String: String]], isBuiltIn: Bool = false)
         -> [String]
     {
@@ -28,7 +28,8 @@ package enum TemplateReach {
                 "builds the image \(([build.image] + build.tags).joined(separator: ", ")) from "
                     + (build.context.hasPrefix(bytes: "/") ? "the template's files" : build.context)
             }
-            let labels = claims(of: spec, in: stack).filter { chosen[service.key]?[$0.key] != $0.value }
+            let labels = claims(of: spec, in: stack)
+                .filter { !isBuiltIn && chosen[service.key]?[$0.key] != $0.value }
                 .map { "has the label \($0)=\($1.prefix(200))" }.sorted()
             return (reach + ports + [build].compactMap(\.self) + labels).map {
                 Terminal.harmless("\(service.key) \($0)")
