@@ -20,10 +20,20 @@ SOCKETS = RUN / "recovery"
 SCRATCH = VOLUME / "recovery"
 # Free space that a restore leaves for the WAL, and for the member that runs beside a drill.
 RESERVE = 512 * MB
+# The archive of a running primary is at most a minute behind.
+ARCHIVE_DELAY = 90
 
 
 class RestoreFailure(Failure):
     """A failure after the download has begun, so that another attempt is expensive."""
+
+
+class OutOfRange(Failure):
+    """The archive does not cover the target. That may change within `seconds`."""
+
+    def __init__(self, text: str, seconds: float) -> None:
+        super().__init__(text)
+        self.seconds = seconds
 
 
 @dataclass
@@ -42,14 +52,16 @@ def plan(repository: Repository, target_text: str) -> Plan:
     target = parse_timestamp(target_text) if target_text else None
     backups = [(stanza, backup) for stanza, own in sorted(repository.backups().items()) for backup in own]
     if not backups:
-        raise Failure(f"the archive at {repository.location} has no backup")
+        raise OutOfRange(f"the archive at {repository.location} has no backup", 0)
     earlier = [entry for entry in backups if target is None or entry[1]["timestamp"]["stop"] < target]
     if not earlier:
-        raise Failure(f"the archive begins at {timestamp(backups[0][1]['timestamp']['stop'] + 1)}. Choose a later time")
+        begin = timestamp(backups[0][1]["timestamp"]["stop"] + 1)
+        raise OutOfRange(f"the archive begins at {begin}. Choose a later time", 0)
     stanza, backup = earlier[-1]
     end = repository.read_end(stanza) or {"time": backup["timestamp"]["stop"], "lsn": 0}
     if target is not None and end["time"] < target:
-        raise Failure(f"the archive ends at {timestamp(end['time'])}. If it does not advance, choose an earlier time")
+        raise OutOfRange(f"the archive ends at {timestamp(end['time'])}. If it does not advance, choose an earlier "
+                         "time", target + ARCHIVE_DELAY - time.time())
     return Plan(repository, stanza, backup, target, end["lsn"])
 
 

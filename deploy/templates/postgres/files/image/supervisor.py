@@ -71,6 +71,9 @@ class Supervisor:
                 self.report.set_problem("start", None)
                 return
             except Failure as error:
+                # The exit fails the release, so that `app restore` does not wait in vain.
+                if isinstance(error, recovery.OutOfRange) and error.seconds <= 0:
+                    raise
                 if str(error) != logged:
                     log(logged := str(error))
                 self.set_note(str(error))
