@@ -35,7 +35,7 @@ struct StackDeployment {
 
     static let unsupportedOption = Syntax.Option.flag(
         "ignore-unsupported",
-        "Accept a new stack without its fixed addresses, macvlan networks and containers of others")
+        "Accept a new stack without its fixed addresses, macvlan networks and references to other containers")
 
     private var stack: Stack { draft.stack }
 

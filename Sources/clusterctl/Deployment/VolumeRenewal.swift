@@ -8,7 +8,8 @@ import Stacks
 struct VolumeRenewal {
     static let option = Syntax.Option.flag(
         "renew-anon-volumes", short: "V",
-        "Fill anonymous volumes from the image again, except those of databases and those for which it has no files")
+        "Fill anonymous volumes from the image again, except database volumes and volumes for which the image has no files"
+    )
 
     private let id = Identifier.randomHex(bytes: 8)
 

@@ -4,7 +4,7 @@ import Platform
 enum HelpText {
     static let examples: [Syntax.Example] = [
         .init("clusterctl init", "Make this host a cluster"),
-        .init("clusterctl stack deploy shop", "Deploy the compose.yaml of this folder as the stack shop"),
+        .init("clusterctl stack deploy shop", "Deploy the compose.yaml in the current directory as the stack shop"),
         .init("clusterctl service deploy web --image nginx --publish 8080:80", "Run one image, on port 8080"),
         .init("clusterctl stack logs shop --follow", "Watch the output of a stack"),
     ]
@@ -19,10 +19,10 @@ enum HelpText {
         "stack exec": "Run a command in a running service of a stack",
         "stack env": "Set or list the variables of a stack",
         "stack restart": "Restart the services of a stack",
-        "stack rollback": "Return a stack to an earlier release",
+        "stack rollback": "Roll a stack back to an earlier release",
         "service deploy": "Run an image as a service, without a Compose file",
         "app install": "Install an application from a template",
-        "dashboard": "Open the web page of the cluster",
+        "dashboard": "Open the dashboard in a browser",
     ]
 
     /// The description of each noun.
@@ -33,17 +33,20 @@ enum HelpText {
         "app":
             "Install applications from templates. Each is a stack, so ls, rm, logs and the other verbs of 'stack' work too",
         "git": "Deploy with git push", "log": "Search the logs of all nodes",
-        "route": "Show host names and their requests", "proxy": "Set up the HTTPS proxy and its certificates",
-        "alert": "Show problems, and send them to people", "task": "Inspect the replicas of services on all nodes",
-        "job": "Run services that end, once or on a schedule", "node": "Add, drain and remove the hosts of the cluster",
+        "route": "Show the routes of the reverse proxy, and their access logs",
+        "proxy": "Configure the reverse proxy and its HTTPS certificates",
+        "alert": "List alerts, and send them to notification channels (receivers)",
+        "task": "Inspect the replicas of services on all nodes",
+        "job": "Run one-off and scheduled (cron) jobs", "node": "Add, drain and remove the hosts of the cluster",
         "network": "Manage networks, and test connections", "secret": "Store passwords and keys for services",
         "config": "Store files for services. For variables see 'stack env', and for Compose files 'stack config'",
         "image": "Manage the images of this node", "container": "Manage the containers of this node",
-        "volume": "Create, move and snapshot volumes", "backup": "Back up and restore volumes and the cluster",
+        "volume": "Create, move and snapshot volumes",
+        "backup": "Back up and restore volumes and the cluster, and run restore tests (drills)",
         "system": "Show and free the disk space of this node", "kv": "Read and write the key-value store",
         "catalog": "Find and register service instances", "watch": "Run a command when keys or services change",
         "manager": "Manage managers, join tokens and the keys of the cluster", "user": "Manage users, and log in",
-        "token": "Manage API tokens for programs", "import": "Move in from Docker or Consul",
+        "token": "Manage API tokens for programs", "import": "Migrate from Docker or Consul",
         "context": "Switch between clusters",
     ]
 

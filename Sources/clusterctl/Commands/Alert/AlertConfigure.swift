@@ -6,14 +6,14 @@ import Platform
 /// Changes or lists the limits and times of alerts.
 enum AlertConfigure: Command {
     static let syntax = Syntax(
-        path: ["alert", "configure"], summary: "Change the limits and times of alerts, or list them",
-        positionals: [.init("NAME=VALUE", "A limit and its new value. Without a value, it gets its default", .any)],
+        path: ["alert", "configure"], summary: "Change or list the thresholds and durations of alerts",
+        positionals: [.init("NAME=VALUE", "A threshold and its new value. An empty value restores the default", .any)],
         notes: [
-            "KIND.after is the time for which a problem must last before it is listed. The value never turns the kind off.",
+            "KIND.after is how long a problem must last before it is listed. The value never turns that kind of alert off.",
             "The label martlet.alert.NAME of a service or node overrides the value for that object.",
         ],
         examples: [
-            .init("clusterctl alert configure memory-full.used=95% cpu-full.after=never", "Change two limits"),
+            .init("clusterctl alert configure memory-full.used=95% cpu-full.after=never", "Change two thresholds"),
             .init("clusterctl alert configure memory-full.used=", "Restore a default"),
         ])
 

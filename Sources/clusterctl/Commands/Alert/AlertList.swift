@@ -6,9 +6,9 @@ import Platform
 /// Lists what needs a person.
 enum AlertList: Command {
     static let syntax = Syntax(
-        path: ["alert", "ls"], summary: "List the problems that need a person",
+        path: ["alert", "ls"], summary: "List the problems that need attention",
         options: [.flag("quiet", short: "q", "Print only IDs")],
-        notes: ["The list is empty when all is well. A token gets the alerts about the objects that it may read."])
+        notes: ["The list is empty when all is well. A token sees only alerts about objects that it may read."])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
         guard let alerts = try await session.alerts() else {

@@ -13,32 +13,32 @@ enum AlertReceivers: Command {
     private static let formats = AlertReceiver.Format.allCases.map(\.rawValue)
 
     static let syntax = Syntax(
-        path: ["alert", "receiver"], summary: "Manage the addresses that alerts are sent to",
+        path: ["alert", "receiver"], summary: "Manage receivers, the notification channels for alerts",
         positionals: [.init("ACTION", "add, ls or rm"), .init("NAME", "Receiver name", .optional)],
         options: [
             .value("type", "TYPE", "\(formats.joined(separator: ", ")) (default webhook)"),
             .value("url", "URL", "Where to send: https://..., or for mail smtp://HOST:PORT or smtps://HOST:PORT"),
             .value("url-file", "FILE", "Read the URL from a file, or with - from standard input"),
-            .value("user", "NAME", "User for the login"),
+            .value("user", "NAME", "User name for authentication"),
             .value("password-file", "FILE", "File with the user's password, or without --user with a bearer token"),
-            .value("from", "ADDRESS", "Sender of mails"),
-            .repeated("to", "ADDRESS", "Recipient of mails, or the ID of a Telegram chat"),
-            .value("greeting", "HOSTNAME", "Name to greet the mail server with (default the manager's full host name)"),
+            .value("from", "ADDRESS", "Sender address of emails"),
+            .repeated("to", "ADDRESS", "Recipient of emails, or the ID of a Telegram chat"),
+            .value("greeting", "HOSTNAME", "Host name for the SMTP greeting (default the manager's full host name)"),
             .value("template-file", "FILE", "Go template for the JSON body of a webhook"),
-            .repeated("stack", "NAME", "Send only what is about this stack"),
-            .repeated("news", "releases|drills", "Also send the results of releases or of drills"),
-            .value("severity", "warning|critical", "The lowest severity that it gets (default warning)"),
+            .repeated("stack", "NAME", "Send only notifications about this stack"),
+            .repeated("news", "releases|drills", "Also send the results of releases or drills (restore tests)"),
+            .value("severity", "warning|critical", "Lowest severity to send (default warning)"),
         ],
         notes: [
             "add replaces a receiver of the same name. The password, the template and the path of the URL are never shown again.",
-            "A receiver of the type ping gets no alerts, but a request every minute. Use it with a service that tells you when "
-                + "the requests stop.",
+            "A receiver of the type ping gets no alerts, but a request every minute. "
+                + "Use it with a heartbeat monitor that notifies you when the requests stop.",
         ],
         examples: [
             .init("clusterctl alert receiver add chat --type slack --url-file slack.url", "Post to a channel"),
             .init(
                 "clusterctl alert receiver add shop --type discord --url-file discord.url --stack shop --news releases",
-                "Tell a team about its stack"),
+                "Notify a team about its stack"),
             .init(
                 "clusterctl alert receiver add ops --type mail --url smtp://mail.example.com --from martlet@example.com "
                     + "--to ops@example.com", "Send mail through a relay"),

@@ -8,16 +8,20 @@ enum AlertSilenceCommand: Command {
     private static let defaultSeconds: Int64 = 2 * 3_600
 
     static let syntax = Syntax(
-        path: ["alert", "silence"], summary: "Keep alerts from being sent for a time, or list the silences",
+        path: ["alert", "silence"], summary: "Silence alerts for a period, or list the silences",
         positionals: [
             .init("MATCH", "ID or kind of an alert, name of a node, service, volume or stack, or * for all", .optional)
         ],
         options: [
             .value("for", "DURATION", "How long the silence lasts (default 2h)"),
-            .value("comment", "TEXT", "Why, for those who list the silences"),
+            .value("comment", "TEXT", "Reason, shown in the list of silences"),
         ],
-        notes: ["Silenced alerts stay in the list. One that outlasts its silence is sent then."],
-        examples: [.init("clusterctl alert silence host3 --for 4h --comment 'new disk'", "Work on a node")])
+        notes: [
+            "Silenced alerts stay in the list. An alert that is still active when its silence expires is sent then."
+        ],
+        examples: [
+            .init("clusterctl alert silence host3 --for 4h --comment 'new disk'", "Silence a node during maintenance")
+        ])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
         let path = ["cluster", "alerts", "silences"]

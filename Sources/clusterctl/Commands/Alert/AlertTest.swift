@@ -5,7 +5,7 @@ import Model
 /// Has the leader send a test to receivers.
 enum AlertTest: Command {
     static let syntax = Syntax(
-        path: ["alert", "test"], summary: "Send a test from the leader to receivers",
+        path: ["alert", "test"], summary: "Send a test notification from the leader to receivers",
         positionals: [.init("RECEIVER", "Receiver name (default all)", .any)])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {

@@ -4,8 +4,8 @@ import HTTP
 /// Ends silences.
 enum AlertUnsilence: Command {
     static let syntax = Syntax(
-        path: ["alert", "unsilence"], summary: "End silences before their time",
-        positionals: [.init("MATCH", "As 'clusterctl alert silence' lists it", .many)])
+        path: ["alert", "unsilence"], summary: "Remove silences before they expire",
+        positionals: [.init("MATCH", "The silence, as 'clusterctl alert silence' lists it", .many)])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
         try await session.forEach(arguments.positionals) { match in

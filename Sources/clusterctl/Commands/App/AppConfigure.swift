@@ -7,11 +7,11 @@ import Platform
 enum AppConfigure: Command {
     static let syntax = Syntax(
         path: ["app", "configure"],
-        summary: "Show or change the source of templates, and the daily look for newer images",
+        summary: "Show or change the source of templates, and the daily check for newer images",
         options: [
-            .value("templates", "WHERE", "A public git address, a folder that all managers have, or default"),
-            .value("daily-look", "on|off", "Whether the cluster looks for newer images once a day (default on)"),
-        ], notes: ["Managers fetch the templates only when somebody asks for one."])
+            .value("templates", "WHERE", "A public git URL, a directory that exists on all managers, or default"),
+            .value("daily-look", "on|off", "Whether the cluster checks for newer images once a day (default on)"),
+        ], notes: ["Managers fetch the templates only on demand."])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
         let looksDaily = try arguments.choice("daily-look", of: ["on", "off"]).map { $0 == "on" }

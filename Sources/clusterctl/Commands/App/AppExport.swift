@@ -8,10 +8,10 @@ enum AppExport: Command {
     static let syntax = Syntax(
         path: ["app", "export"], summary: "Write an installed application as a Compose project, with its passwords",
         positionals: [
-            .init("STACK", "Name of the stack"), .init("FOLDER", "A new or empty folder (default STACK)", .optional),
+            .init("STACK", "Name of the stack"), .init("FOLDER", "A new or empty directory (default STACK)", .optional),
         ],
         notes: [
-            "'clusterctl stack deploy STACK' in that folder takes the stack over. It then no longer follows its template, and compose.override.yaml takes the place of its override."
+            "'clusterctl stack deploy STACK' in that directory takes the stack over. It then no longer follows its template, and compose.override.yaml replaces its override."
         ])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {

@@ -9,17 +9,19 @@ import Stacks
 enum AppInstall: Command {
     static let syntax = Syntax(
         path: ["app", "install"], summary: "Install an application from a template",
-        positionals: [.init("TEMPLATE", "As 'clusterctl app search' lists it")],
+        positionals: [.init("TEMPLATE", "Template name, as 'clusterctl app search' lists it")],
         options: [
-            .value("name", "STACK", "Name of the stack (default that of the template)"),
-            .value("domain", "HOST", "Its host name (default STACK below the domain of 'clusterctl git configure')"),
+            .value("name", "STACK", "Name of the stack (default the template's name)"),
+            .value(
+                "domain", "HOST",
+                "Host name of the application (default STACK below the domain of 'clusterctl git configure')"),
         ] + Application.options + [
             TemplateSourceOption.option, StackDeployment.unsupportedOption,
             .flag("plan", "Show the variables and what would be created, without changing anything"),
-            .flag("yes", short: "y", "Allow the ports and the access to nodes that the template asks for"),
+            .flag("yes", short: "y", "Allow the ports and the access to nodes that the template requires"),
         ] + ConvergenceWait.options,
         notes: [
-            "Passwords and keys are generated, and kept as secret variables of the stack. 'clusterctl stack env' shows and changes them.",
+            "Passwords and keys are generated, and stored as secret variables of the stack. 'clusterctl stack env' shows and changes them.",
             "The result is an ordinary stack. If its tasks do not start, correct the cause and run the same command again.",
         ],
         examples: [.init("clusterctl app install plausible --domain stats.example.com", "Install Plausible with HTTPS")]

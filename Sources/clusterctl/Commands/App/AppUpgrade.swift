@@ -7,15 +7,16 @@ import Stacks
 /// Brings an installed application to the newest version of its template.
 enum AppUpgrade: Command {
     static let syntax = Syntax(
-        path: ["app", "upgrade"], summary: "Show what the newer template of an application changes, and deploy it",
+        path: ["app", "upgrade"], summary: "Show what the latest template of an application changes, and deploy it",
         positionals: [.init("STACK", "Name of the stack")],
         options: Application.options + [
-            TemplateSourceOption.option, .flag("plan", "Only show the changes"), .flag("yes", short: "y", "Do not ask"),
+            TemplateSourceOption.option, .flag("plan", "Only show the changes"),
+            .flag("yes", short: "y", "Do not ask for confirmation"),
         ] + ConvergenceWait.options,
         notes: [
-            "It takes the template from where the installation did, and the newer builds of its images.",
-            "Passwords, domains, labels, the override and the variables that you have set stay. If backups are on, the data is saved before an image changes.",
-            "A release that fails is rolled back. 'clusterctl stack rollback --with-data' also returns the data.",
+            "The template is fetched from the source that it was installed from, with the latest builds of its images.",
+            "Passwords, domains, labels, the override and the variables that you have set are preserved. If backups are on, the data is saved before an image changes.",
+            "A release that fails is rolled back. 'clusterctl stack rollback --with-data' also restores the data.",
         ])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {

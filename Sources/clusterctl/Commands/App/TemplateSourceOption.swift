@@ -8,7 +8,8 @@ import Stacks
 /// The templates that a command reads: those of `--templates`, or else the built-in ones and those of the cluster.
 struct TemplateSourceOption {
     static let option = Syntax.Option.value(
-        "templates", "WHERE", "A git address or a folder with templates (default those of 'clusterctl app configure')")
+        "templates", "WHERE",
+        "A git URL or a directory with templates (default the source set by 'clusterctl app configure')")
 
     let arguments: Arguments
     let session: Session

@@ -7,7 +7,7 @@ import Platform
 /// The options that several commands about backups share.
 enum BackupArguments {
     static let target: [Syntax.Option] = [
-        .value("target", "URL", "s3:https://HOST/BUCKET, sftp:USER@HOST:/PATH, or a folder that all nodes share"),
+        .value("target", "URL", "s3:https://HOST/BUCKET, sftp:USER@HOST:/PATH, or a directory that all nodes share"),
         .value(
             "passphrase-file", "FILE",
             "File with the passphrase of the backups (12 characters or more), - for standard input"),
@@ -19,9 +19,10 @@ enum BackupArguments {
     static let backup = Syntax.Option.value(
         "backup", "ID", "The backup to use, by its ID or pinned name (default the newest)")
     static let scope: [Syntax.Option] = [
-        .value("stack", "STACK", "All data of this stack"), .value("service", "SERVICE", "All data of this service"),
+        .value("stack", "STACK", "Select all data of this stack"),
+        .value("service", "SERVICE", "Select all data of this service"),
     ]
-    static let volume = "Volume name, folder, or SLOT:PATH for an anonymous volume"
+    static let volume = "Volume name, directory, or SLOT:PATH for an anonymous volume"
 
     private static let fileBytes = 64 << 10
 

@@ -10,39 +10,41 @@ enum BackupConfigure: Command {
     static let syntax = Syntax(
         path: ["backup", "configure"], summary: "Set the target, the schedule and the retention of backups",
         options: BackupArguments.target + [
-            .value("schedule", "CRON", "When backups begin (default '\(BackupSettings.defaultSchedule)')"),
+            .value("schedule", "CRON", "Backup schedule (default '\(BackupSettings.defaultSchedule)')"),
             .value("timezone", "ZONE", "Time zone of the schedule (default UTC)"),
             .repeated(
                 "keep", "PERIOD=N",
                 "Backups to keep: last, hourly, daily, weekly, monthly or yearly (default last=3, daily=7, weekly=4, monthly=6, and more for a frequent schedule)"
             ),
             .value("volumes", "all|labelled", "labelled saves only volumes with martlet.backup=true (default all)"),
-            .value("bandwidth", "SIZE", "The most bytes a second that each node sends, 0 for no limit"),
-            .value("drills", "weekly|off", "Whether each stack gets a 'backup drill' every week (default weekly)"),
+            .value("bandwidth", "SIZE", "Upload limit of each node in bytes per second, 0 for no limit"),
+            .value(
+                "drills", "weekly|off",
+                "Whether each stack gets a restore test ('backup drill') every week (default weekly)"),
             .value(
                 "workers", "append|full",
                 "append lets workers only add backups, through the leader. full gives them the credentials (default append, if it works)"
             ),
             .value(
                 "stack", "STACK",
-                "Apply --schedule and --keep to this stack, which then gets backups of its own too. --schedule off ends that"
+                "Apply --schedule and --keep to this stack, which then gets backups of its own too. --schedule off removes the stack's schedule"
             ),
             .value(
                 "reminder", "on|off",
-                "Whether 'status' says that data has no backups until they are set up (default on)"),
+                "Whether 'status' warns about data without backups until they are set up (default on)"),
             .flag("enable", "Turn backups on again, as after a restore of the cluster"),
             .flag(
                 "take-over", "Turn backups on although another cluster uses the target. That cluster stops its backups"),
             .flag("disable", "Turn backups off. Restores still work"),
         ],
         notes: [
-            "Settings that you leave out stay. Without options, it shows them.",
+            "Omitted settings are unchanged. Without options, the command shows the current settings.",
             "Keep the passphrase and the credentials outside of the cluster. Without them, the backups are lost.",
         ],
         examples: [
             .init(
                 "clusterctl backup configure --target s3:https://s3.example.com/shop --credentials s3.env",
-                "Back up each night. It asks for a passphrase"),
+                "Back up each night. Prompts for a passphrase"),
             .init(
                 "clusterctl backup configure --stack shop --schedule '*/15 * * * *'",
                 "Also save one stack every 15 minutes"),

@@ -9,18 +9,18 @@ enum BackupDrill: Command {
 
     static let syntax = Syntax(
         path: ["backup", "drill"],
-        summary: "Restore a stack into an isolated copy, check that it starts, and remove it",
+        summary: "Run a restore test: restore a stack into an isolated copy, check that it starts, and remove it",
         positionals: [.init("STACK", "Name of the stack (default all that have data, one at a time)", .optional)],
         options: [
             BackupArguments.backup, .flag("detach", short: "d", "Do not wait"),
-            .flag("cancel", "End the drills that are under way"),
+            .flag("cancel", "Cancel running drills"),
         ],
         notes: [
             "The services with data must become healthy, or run for 30 s if they have no health check.",
             "The command in a service's label \(BackupLabel.check) must succeed too.",
-            "The drill goes on if this command is interrupted. 'backup ls' shows its result.",
+            "The drill continues if this command is interrupted. 'backup ls' shows its result.",
         ],
-        examples: [.init("clusterctl backup drill shop", "Prove the newest backup of a stack")])
+        examples: [.init("clusterctl backup drill shop", "Test the latest backup of a stack")])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
         let stack = arguments.positionals.first

@@ -11,10 +11,12 @@ enum BackupGet: Command {
         positionals: [
             .init("VOLUME", BackupArguments.volume),
             .init("PATH", "The file's path in the volume, or its absolute path in the container"),
-            .init("FILE", "New file to write, or - for standard output (default the same name, here)", .optional),
+            .init(
+                "FILE", "New file to write, or - for standard output (default the same name in the current directory)",
+                .optional),
         ],
         options: [BackupArguments.backup, BackupRestore.nodeOption],
-        notes: ["It replaces no file. For a folder, the error lists what is in it."],
+        notes: ["An existing file is never overwritten. If the path is a directory, the error lists its contents."],
         examples: [.init("clusterctl backup get shop_dumps shop.sql", "Write shop.sql to the current directory")])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {

@@ -16,8 +16,8 @@ enum BackupList: Command {
             .flag("quiet", short: "q", "Print only the IDs of the backups"),
         ],
         notes: [
-            "A token with labels gets the backups of its volumes.",
-            "With --target, the node reads the list from there. It needs no cluster, so you can choose a backup for 'backup recover'.",
+            "A token that is limited by labels sees only the backups of its volumes.",
+            "With --target, the node reads the list from that target. It needs no cluster, so you can choose a backup for 'backup recover'.",
         ])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {

@@ -7,7 +7,7 @@ import Platform
 enum BackupPin: Command {
     static let syntax = Syntax(
         path: ["backup", "pin"], summary: "Give a backup a name, and keep it until it is unpinned",
-        positionals: [.init("NAME", "The name, which --backup then takes in place of the ID")],
+        positionals: [.init("NAME", "Name for the backup, which --backup accepts instead of the ID")],
         options: [BackupArguments.backup],
         notes: ["Retention does not remove a pinned backup. 'clusterctl backup run --pin NAME' pins a new one."],
         examples: [.init("clusterctl backup pin before-upgrade", "Keep the newest backup")])

@@ -11,7 +11,8 @@ enum BackupRecover: Command {
         path: ["backup", "recover"],
         summary: "Restore a whole cluster from its backups, on a node that is in no cluster",
         options: BackupArguments.target + [
-            BackupArguments.backup, .flag("same-hosts", "Each volume waits for a node with the host name that it had"),
+            BackupArguments.backup,
+            .flag("same-hosts", "Restore each volume only on a node with its original host name"),
             BackupRestore.asIsOption,
             .value(
                 "advertise-addr", "IP[:PORT]",
@@ -19,15 +20,15 @@ enum BackupRecover: Command {
             .value("data-path-addr", "IP", "Address for overlay network traffic (default: the advertised address)"),
         ],
         notes: [
-            "This node becomes the only manager, and gets all volumes whose tasks it can run. Tasks start when their volumes are back.",
+            "This node becomes the only manager, and gets all volumes whose tasks it can run. Tasks start when their volumes are restored.",
             "Data that has survived on its host is kept, unless you give --backup.",
             "It lists every volume and bind mount as restored, kept, waiting, excluded, missing or damaged. It fails if one is missing or damaged.",
-            "The restored cluster makes no backups until 'clusterctl backup configure --enable'.",
+            "The restored cluster makes no backups until you run 'clusterctl backup configure --enable'.",
         ],
         examples: [
             .init(
                 "clusterctl backup recover --target s3:https://s3.example.com/shop --credentials s3.env",
-                "It asks for the passphrase")
+                "Recover from S3. Prompts for the passphrase")
         ])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {

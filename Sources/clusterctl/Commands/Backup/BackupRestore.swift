@@ -15,32 +15,34 @@ enum BackupRestore: Command {
         path: ["backup", "restore"], summary: "Restore a volume, a service or a stack from a backup",
         positionals: [
             .init("VOLUME", BackupArguments.volume, .optional),
-            .init("NODE", "The node that gets it (default its own, or one that fits)", .optional),
+            .init("NODE", "Destination node (default the original node, or another suitable one)", .optional),
         ],
         options: BackupArguments.scope + [
             BackupArguments.backup, nodeOption, asIsOption,
             .value(
                 "as", "NAME", "Restore into a new volume, or with --stack as a second, isolated stack. No task stops"),
-            .flag("empty", "On another node, start the tasks without those of their volumes that have no backup"),
+            .flag("empty", "On another node, start the tasks without the volumes that have no backup"),
             .flag(
                 "keep-data",
-                "For a removed stack: bring back only the stack, and leave its volumes and keys as they are"),
+                "For a removed stack: restore only the stack, and leave its volumes and keys as they are"),
             .flag("plan", "Show what would be restored, without changing anything"),
-            .flag("yes", short: "y", "Replace the volume without a question"),
+            .flag("yes", short: "y", "Replace the volume without confirmation"),
             .flag("detach", short: "d", "Do not wait"),
-            .flag("cancel", "End a restore that is under way"),
+            .flag("cancel", "Cancel a running restore"),
         ],
         notes: [
-            "The files are fetched while the tasks run. Then the tasks restart with them. The former data is set aside, or kept as a snapshot.",
+            "The files are fetched while the tasks run. Then the tasks restart with them. The previous data is set aside, or kept as a snapshot.",
             "On another node, the other volumes of these tasks are restored too.",
             "A service with the label martlet.backup.load loads its dump before it gets requests.",
             "--stack and --service take the newest backup that has all of their data.",
             "--stack also restores the stack's keys. If they differ, the services that use them stop for the whole restore, and the command waits even with --detach.",
-            "A stack that was removed comes back whole, with its variables, keys, secrets and images.",
+            "A removed stack is restored completely, with its variables, keys, secrets and images.",
         ],
         examples: [
-            .init("clusterctl backup restore shop_data", "Go back to the newest backup"),
-            .init("clusterctl backup restore shop_data --as trial", "Look at it first"),
+            .init("clusterctl backup restore shop_data", "Restore the latest backup"),
+            .init(
+                "clusterctl backup restore shop_data --as trial", "Restore into a new volume, to inspect the data first"
+            ),
             .init("clusterctl backup restore --stack shop", "Restore all data of the stack from one backup"),
         ])
 

@@ -9,7 +9,7 @@ enum BackupRun: Command {
 
     static let syntax = Syntax(
         path: ["backup", "run"], summary: "Make a backup now",
-        positionals: [.init("VOLUME", "Save only this volume and the others of its tasks", .optional)],
+        positionals: [.init("VOLUME", "Save only this volume and the other volumes of its tasks", .optional)],
         options: [
             OperationWait.nodeOption, .value("stack", "STACK", "Save only the data of this stack"),
             .value("pin", "NAME", "Keep the backup under this name until 'backup unpin'"),
@@ -17,7 +17,7 @@ enum BackupRun: Command {
         ],
         notes: [
             "Each backup includes the state of the managers and the images that no registry has.",
-            "The backup goes on if this command is interrupted.",
+            "The backup continues if this command is interrupted.",
         ])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {

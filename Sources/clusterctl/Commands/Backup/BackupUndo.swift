@@ -14,7 +14,7 @@ enum BackupUndo: Command {
         ],
         notes: [
             "Without arguments, it undoes the last restore. After a restore on another node, the tasks go back to their previous node.",
-            "The tasks restart. The restored data, with all that was written since, is set aside or kept as a snapshot.",
+            "The tasks restart. The restored data, with everything written since the restore, is set aside or kept as a snapshot.",
         ],
         examples: [.init("clusterctl backup undo --stack shop", "Undo the last restore of this stack")])
 

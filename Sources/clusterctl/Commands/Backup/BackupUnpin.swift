@@ -6,7 +6,7 @@ import Model
 enum BackupUnpin: Command {
     static let syntax = Syntax(
         path: ["backup", "unpin"], summary: "Let retention remove a pinned backup again",
-        positionals: [.init("BACKUP", "Its name or ID")])
+        positionals: [.init("BACKUP", "Backup name or ID")])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
         let backup = try await session.engine.fetch(

@@ -6,7 +6,7 @@ import Platform
 /// Reads a backup from its target.
 enum BackupVerify: Command {
     static let syntax = Syntax(
-        path: ["backup", "verify"], summary: "Check that a backup can be read whole",
+        path: ["backup", "verify"], summary: "Check that a backup is complete and not corrupt",
         positionals: [.init("VOLUME", "Check only this volume", .optional)],
         options: [BackupArguments.backup, BackupRestore.nodeOption],
         notes: ["The leader downloads all data of the backup, and compares it with its checksums."])

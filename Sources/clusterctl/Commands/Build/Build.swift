@@ -9,18 +9,20 @@ enum Build: Command {
     static let syntax = Syntax(
         path: ["build"], summary: "Build an image from a Dockerfile on this node",
         positionals: [
-            .init("PATH", "Folder with the files, address of a git repository or an archive, or - for standard input")
+            .init(
+                "PATH", "Build context: a directory, the URL of a git repository or an archive, or - for standard input"
+            )
         ],
         options: [
             .repeated("tag", short: "t", "NAME[:TAG]", "Name of the image"),
             .value("file", short: "f", "FILE", "Dockerfile, or - for standard input (default PATH/Dockerfile)"),
-            .repeated("build-arg", "NAME=VALUE", "Value for ARG; without =VALUE that of this environment"),
+            .repeated("build-arg", "NAME=VALUE", "Value for ARG. Without =VALUE, it is taken from the environment"),
             .repeated(
-                "build-context", "NAME=SOURCE", "Folder, address or docker-image://IMAGE for a name in FROM or --from"),
+                "build-context", "NAME=SOURCE", "Directory, URL or docker-image://IMAGE for a name in FROM or --from"),
             .value("target", "STAGE", "Stage to build (default the last one)"),
-            .flag("no-cache", "Run every step again"),
-            .repeated("cache-from", "IMAGE", "Take the results of steps from an image that was built earlier"),
-            .flag("pull", "Ask the registry for newer versions of base images"),
+            .flag("no-cache", "Do not use the build cache"),
+            .repeated("cache-from", "IMAGE", "Use an image that was built earlier as a cache source"),
+            .flag("pull", "Check the registry for newer versions of base images"),
             .repeated("secret", "id=ID[,src=FILE|,env=NAME]", "Secret for RUN --mount=type=secret"),
             .repeated("label", "KEY=VALUE", "Label of the image"),
             .value("network", "NETWORK", "Network of RUN: bridge, host, none or a network of this node"),
@@ -31,13 +33,14 @@ enum Build: Command {
             .flag("quiet", short: "q", "Print only the image ID"),
         ],
         notes: [
-            "Files that PATH/.dockerignore names are not sent.",
+            "Files that match PATH/.dockerignore are not sent.",
             "Values of --build-arg can be read in the image's history. Use --secret for passwords.",
         ],
         examples: [
-            .init("clusterctl build -t web:1 .", "Build from the Dockerfile of this folder"),
+            .init("clusterctl build -t web:1 .", "Build from the Dockerfile in the current directory"),
             .init(
-                "clusterctl build https://git.example/app.git#v2:web", "Build the folder web of the branch or tag v2"),
+                "clusterctl build https://git.example/app.git#v2:web", "Build the directory web of the branch or tag v2"
+            ),
             .init("clusterctl build --secret id=token,src=token.txt .", "Give RUN --mount=type=secret,id=token a file"),
         ])
 

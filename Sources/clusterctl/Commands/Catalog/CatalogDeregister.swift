@@ -10,7 +10,7 @@ enum CatalogDeregister: Command {
             .init("ID", "ID of the instance. Without it the host is removed with all its instances", .optional),
         ],
         notes: [
-            "This is for what runs outside of the cluster. The cluster's own nodes and services come back by themselves."
+            "Use this for services that run outside of the cluster. The cluster's own nodes and services are registered again automatically."
         ])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {

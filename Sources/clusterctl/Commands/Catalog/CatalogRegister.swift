@@ -6,13 +6,13 @@ enum CatalogRegister: Command {
         path: ["catalog", "register"], summary: "Add an instance of a service that runs outside of the cluster",
         positionals: [.init("SERVICE", "Name of the service")],
         options: [
-            .required("node", "NODE", "Name of the host that it runs on, which is none of the cluster's nodes"),
+            .required("node", "NODE", "Name of the host that it runs on, which must not be a node of the cluster"),
             .required("address", "ADDRESS", "IP address or name of that host"),
             .value("port", "PORT", "Port of the service"),
             .value("id", "ID", "ID of the instance, if the host has several (default SERVICE)"),
             .repeated("tag", "TAG", "Tag of the instance"),
             .repeated("meta", "KEY=VALUE", "Metadata of the instance"),
-            .value("status", "STATUS", "Its health: passing, warning or critical (default passing)"),
+            .value("status", "STATUS", "Health status: passing, warning or critical (default passing)"),
         ],
         notes: [
             "The cluster's services need no registration. Running the command again replaces the instance."

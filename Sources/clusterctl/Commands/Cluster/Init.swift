@@ -20,7 +20,8 @@ enum Init: Command {
             .value("default-addr-pool-mask-length", "BITS", "Prefix length of these subnets (default 24)"),
             .value(
                 "ingress-subnet", "CIDR",
-                "Subnet for published ports (default 10.255.0.0/16, or the next below it that this host does not use)"),
+                "Subnet for published ports (default 10.255.0.0/16, or the next lower subnet that this host does not use)"
+            ),
             .value("availability", "MODE", "Availability of this node: active, pause or drain (default active)"),
             .value(
                 "cert-expiry", "DURATION",

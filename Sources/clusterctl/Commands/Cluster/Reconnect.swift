@@ -6,16 +6,16 @@ import Platform
 /// Tells a node that has lost its managers where one is.
 enum Reconnect: Command {
     static let syntax = Syntax(
-        path: ["reconnect"], summary: "Tell this node where its managers are now, after all addresses it knew are gone",
+        path: ["reconnect"], summary: "Give this node a new manager address, when all known addresses are unreachable",
         positionals: [
             .init("HOST:PORT", "Address of a manager, or of another node of the cluster (default port 2377)", .many)
         ],
         notes: [
-            "A node finds new managers by itself as long as it reaches one node of the cluster that knows them. Use this command "
-                + "when 'clusterctl status' reports that no manager responds. The node keeps its place in the cluster, and its "
-                + "containers keep running."
+            "A node finds new managers automatically as long as it reaches one node of the cluster that knows "
+                + "them. Use this command when 'clusterctl status' reports that no manager responds. "
+                + "The node remains a member of the cluster, and its containers keep running."
         ],
-        examples: [.init("clusterctl reconnect 192.0.2.7", "Ask the manager at 192.0.2.7")])
+        examples: [.init("clusterctl reconnect 192.0.2.7", "Connect to the manager at 192.0.2.7")])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
         let request = SwarmReconnectRequest(

@@ -9,7 +9,7 @@ enum Status: Command {
     static let syntax = Syntax(
         path: ["status"], summary: "Show managers, nodes and services at a glance",
         notes: [
-            "It ends with the alerts that 'clusterctl alert ls' lists.",
+            "The output ends with the alerts that 'clusterctl alert ls' lists.",
             "On a worker, and while the cluster has no leader, it shows what this node knows.",
         ],
         examples: [.init("clusterctl --host ssh://admin@host1 status", "Check a cluster from another machine")])

@@ -6,14 +6,14 @@ import Platform
 /// Attaches the terminal to a container's program.
 enum ContainerAttach: Command {
     static let syntax = Syntax(
-        path: ["attach"], summary: "Attach to the program of a running container or task",
+        path: ["attach"], summary: "Attach to the main process of a running container or task",
         positionals: [.init("CONTAINER", "Container name or ID, or a task such as web.1")],
         options: [
             .value("detach-keys", "KEYS", "Keys that detach from the terminal (default ctrl-p,ctrl-q)"),
-            .flag("no-stdin", "Do not pass standard input on"),
-            .flag("no-sig-proxy", "Do not pass signals on to the program"),
+            .flag("no-stdin", "Do not attach standard input"),
+            .flag("no-sig-proxy", "Do not forward signals to the process"),
         ],
-        notes: ["The exit status is that of the program, or 0 if you detach."])
+        notes: ["The exit status is that of the process, or 0 if you detach."])
     static let endsAsProgram = true
 
     static func run(_ arguments: Arguments, in session: Session) async throws {

@@ -13,7 +13,7 @@ enum ContainerCommit: Command {
             .value("author", short: "a", "NAME", "Author of the image"),
             .repeated("change", short: "c", "INSTRUCTION", "Dockerfile instruction to apply, such as 'CMD [\"sh\"]'"),
             .value("message", short: "m", "TEXT", "Comment for the history of the image"),
-            .value("pause", short: "p", "true|false", "Pause the container meanwhile (default true)"),
+            .value("pause", short: "p", "true|false", "Pause the container during the commit (default true)"),
         ], notes: ["Volumes are not part of the image."])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {

@@ -14,13 +14,13 @@ enum ContainerCopy: Command {
         ],
         options: [
             .flag("archive", short: "a", "Keep user and group IDs"),
-            .flag("follow-link", short: "L", "Copy what SOURCE links to"),
-            .flag("quiet", short: "q", "Do not say what was copied"),
+            .flag("follow-link", short: "L", "Follow a symbolic link in SOURCE"),
+            .flag("quiet", short: "q", "Do not print what was copied"),
         ],
         notes: ["A local path with a colon in it must begin with / or a dot."],
         examples: [
-            .init("clusterctl cp web.1:/etc/nginx/nginx.conf .", "Copy a file of a task here"),
-            .init("clusterctl cp site/. web.1:/var/www", "Copy what is in a folder"),
+            .init("clusterctl cp web.1:/etc/nginx/nginx.conf .", "Copy a file from a task to the current directory"),
+            .init("clusterctl cp site/. web.1:/var/www", "Copy the contents of a directory"),
         ])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {

@@ -7,19 +7,19 @@ import Platform
 /// Runs a command in a container that runs.
 enum ContainerExec: Command {
     static let syntax = Syntax(
-        path: ["exec"], summary: "Run a command in a running container or task, on whichever node it is",
+        path: ["exec"], summary: "Run a command in a running container or task, on any node",
         positionals: [.init("CONTAINER", "Container name or ID, a task such as web.1, or a service")],
         options: [
-            .flag("interactive", short: "i", "Pass standard input on"),
-            .flag("tty", short: "t", "Give the command a terminal"),
+            .flag("interactive", short: "i", "Keep standard input open"),
+            .flag("tty", short: "t", "Allocate a terminal (TTY)"),
             .flag("detach", short: "d", "Do not wait for the command"),
             .value("detach-keys", "KEYS", "Keys that detach from the terminal (default ctrl-p,ctrl-q)"),
             .repeated(
-                "env", short: "e", "KEY[=VALUE]", "Environment variable. Without VALUE it has the one of this shell"),
+                "env", short: "e", "KEY[=VALUE]", "Environment variable. Without VALUE it is taken from this shell"),
             .repeated("env-file", "FILE", "Read environment variables from a file"),
             .value("user", short: "u", "USER[:GROUP]", "User to run as, by name or ID"),
             .value("workdir", short: "w", "PATH", "Working directory in the container"),
-            .flag("privileged", "Give the command all rights on the host"),
+            .flag("privileged", "Give the command full privileges on the host"),
         ], trailing: "COMMAND ARG...", passesOn: true,
         notes: [
             "On a terminal, a command without options gets that terminal, as with -it.",

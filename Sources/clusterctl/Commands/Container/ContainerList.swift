@@ -11,10 +11,10 @@ enum ContainerList: Command {
             .flag("all", short: "a", "Include stopped containers"),
             .repeated(
                 "filter", short: "f", "KEY=VALUE", "Only containers that match, such as status=exited or label=a=b"),
-            .value("last", short: "n", "N", "Only the newest N, also stopped ones"),
-            .flag("latest", short: "l", "Only the newest one, also if it is stopped"),
+            .value("last", short: "n", "N", "Only the newest N, including stopped ones"),
+            .flag("latest", short: "l", "Only the newest one, even if it is stopped"),
             .flag("no-trunc", "Do not shorten IDs and commands"),
-            .flag("size", short: "s", "Show how much the containers have written"),
+            .flag("size", short: "s", "Show the size of each container's writable layer"),
             .flag("quiet", short: "q", "Print only IDs"),
         ])
 

@@ -11,7 +11,7 @@ enum ContainerRun: Command {
         positionals: [.init("IMAGE", "Container image")],
         options: ContainerOptions.all + [
             .flag("detach", short: "d", "Print the container ID and leave the container running"),
-            .flag("no-sig-proxy", "Do not pass signals on to the program"),
+            .flag("no-sig-proxy", "Do not forward signals to the process"),
         ], trailing: "COMMAND ARG...", passesOn: true,
         notes: [
             "The exit status is that of the program. It is 125 if the container could not be created, 126 if the program "

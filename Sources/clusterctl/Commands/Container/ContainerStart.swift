@@ -8,8 +8,8 @@ enum ContainerStart: Command {
         path: ["container", "start"], summary: "Start containers that are not running",
         positionals: [.init("CONTAINER", "Container name, ID or ID prefix", .many)],
         options: [
-            .flag("attach", short: "a", "Show the output, and end with the status of the program"),
-            .flag("interactive", short: "i", "Pass standard input on"),
+            .flag("attach", short: "a", "Show the output, and exit with the container's exit status"),
+            .flag("interactive", short: "i", "Keep standard input open"),
             .value("detach-keys", "KEYS", "Keys that detach from the terminal (default ctrl-p,ctrl-q)"),
         ])
 

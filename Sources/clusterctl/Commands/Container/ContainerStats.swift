@@ -12,7 +12,7 @@ enum ContainerStats: Command {
         ],
         options: [
             .flag("all", short: "a", "Include containers that are not running"),
-            .flag("no-stream", "Print the figures once"),
+            .flag("no-stream", "Print the metrics once"),
             .flag("no-trunc", "Do not shorten IDs"),
         ])
 

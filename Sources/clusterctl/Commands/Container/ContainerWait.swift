@@ -3,7 +3,7 @@ import HTTP
 /// Waits until containers have ended.
 enum ContainerWait: Command {
     static let syntax = Syntax(
-        path: ["container", "wait"], summary: "Wait until containers have ended, and print their exit status",
+        path: ["container", "wait"], summary: "Wait until containers have exited, and print their exit status",
         positionals: [ContainerCall.containers])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {

@@ -4,7 +4,7 @@ import Model
 /// Shows the output of a container, wherever it is.
 enum Logs: Command {
     static let syntax = Syntax(
-        path: ["logs"], summary: "Show the output of a container or task, on whichever node it is",
+        path: ["logs"], summary: "Show the output of a container or task, on any node",
         positionals: [.init("CONTAINER", "Container name or ID, a task such as web.1, or a service")],
         options: LogQuery.options,
         notes: ["A service shows the output of all its tasks, as with 'clusterctl service logs'."])

@@ -5,8 +5,10 @@ import Platform
 /// Removing what nothing uses: the question before, the call, and what it freed.
 enum Pruning {
     static let options: [Syntax.Option] = [
-        .flag("force", short: "f", "Do not ask"),
-        .repeated("filter", "KEY=VALUE", "Only what matches, such as label=team=red, or until=24h (not for volumes)"),
+        .flag("force", short: "f", "Do not ask for confirmation"),
+        .repeated(
+            "filter", "KEY=VALUE",
+            "Remove only objects that match, such as label=team=red, or until=24h (not for volumes)"),
     ]
 
     /// - Throws: `Failure` where the user does not agree, or cannot be asked.

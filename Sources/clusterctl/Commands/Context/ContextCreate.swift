@@ -10,7 +10,7 @@ enum ContextCreate: Command {
         notes: [
             "'--host' sets the address, and '--tls' or '--tls-ca', '--tls-cert' and '--tls-key' the TLS files. The context refers "
                 + "to these files, so do not move them.",
-            "The context learns the other managers when it is used. If its host fails, commands about the cluster go to one of them.",
+            "The context discovers the other managers when it is used. If its host fails, commands about the cluster go to one of them.",
         ],
         examples: [
             .init(

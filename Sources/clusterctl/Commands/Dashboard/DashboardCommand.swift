@@ -7,17 +7,19 @@ import Platform
 /// Serves the dashboard on loopback, and forwards its requests over this command's own connection.
 enum DashboardCommand: Command {
     static let syntax = Syntax(
-        path: ["dashboard"], summary: "Open a web page of the cluster",
+        path: ["dashboard"], summary: "Open the dashboard in a browser",
         options: [
             .value("port", "PORT", "Port on 127.0.0.1; 0 for any (default \(defaultPort), or any if that is taken)"),
             .flag("no-browser", "Only print the link"),
         ],
         notes: [
-            "The page is served on this machine until the command ends, and has the rights of the command's connection.",
+            "The dashboard is served on this machine until the command exits, and has the permissions of the command's connection.",
             "A link logs one browser in for 12 hours, and is valid for a minute. Press Enter for a new one.",
-            "The page is opened with $BROWSER, or with xdg-open on a desktop.",
+            "The dashboard is opened with $BROWSER, or with xdg-open on a desktop.",
         ],
-        examples: [.init("clusterctl --host ssh://admin@host1 dashboard", "Look at a cluster that has no open port")])
+        examples: [
+            .init("clusterctl --host ssh://admin@host1 dashboard", "Open the dashboard of a remote cluster through ssh")
+        ])
 
     private static let defaultPort: UInt16 = 9470
 

@@ -13,12 +13,14 @@ enum GitConfigure: Command {
                 "domain", "DOMAIN", "Give each pushed stack without routes the host STACK.DOMAIN; none turns that off"),
             .repeated(
                 "base-image", "LANGUAGE=IMAGE",
-                "Base image for repositories without a Dockerfile, whichever version they ask for. Without IMAGE, the default"
+                "Base image for repositories without a Dockerfile, whichever version they request. Without IMAGE, restores the default"
             ),
             .repeated("submodule-host", "HOST", "Host from which managers may fetch submodules; none empties the list"),
         ], notes: ["Changes apply to the next push or rebuild. Point *.DOMAIN in DNS to one or more nodes."],
         examples: [
-            .init("clusterctl git configure --domain apps.example.com --base-image python=python:3.12", "Set both")
+            .init(
+                "clusterctl git configure --domain apps.example.com --base-image python=python:3.12",
+                "Set the domain and a base image")
         ])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {

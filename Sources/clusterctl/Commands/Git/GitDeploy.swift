@@ -9,7 +9,7 @@ enum GitDeploy: Command {
     /// The options by which the same commit gives other images.
     static let freshOptions: [Syntax.Option] = [
         .flag("no-cache", "Run every step of the builds again"),
-        .flag("pull", "Ask the registries for newer base images, and for newer images of all tags"),
+        .flag("pull", "Check the registries for newer base images, and for newer images of all tags"),
     ]
 
     static let syntax = Syntax(
@@ -20,10 +20,10 @@ enum GitDeploy: Command {
         options: [
             .value("branch", "NAME", "Branch to record in the release"),
             .value("reason", "TEXT", "Action to record in the release (default push)"),
-            .flag("running", "Deploy the commit that the stack runs, as 'clusterctl stack rebuild' has a manager do"),
+            .flag("running", "Deploy the commit that the stack runs, as a manager does for 'clusterctl stack rebuild'"),
             .flag(
                 "restore-variables",
-                "With --running: after a failure, take back the change of variables that a manager writes to standard input"
+                "With --running: after a failure, revert the change of variables that a manager writes to standard input"
             ),
             .flag("preview", "With --branch: deploy the commit as the preview of that branch"),
             .flag("hook", "Read the branches of a push from standard input, as git's pre-receive hook"),

@@ -13,7 +13,7 @@ enum ClusterCreate: Command {
             .value("name", "NAME", "Name of the context that is saved (default: the name of the first host)"),
             .value(
                 "managers", "N",
-                "How many of the hosts, from the first on, are managers (default 3, or 1 with fewer hosts)"),
+                "Number of managers, taken from the start of the host list (default 3, or 1 with fewer hosts)"),
             .value("cluster-port", "PORT", "TCP port between the nodes (default 2377, or the next free one)"),
             .value(
                 "data-path-port", "PORT", "UDP port for overlay network traffic (default 4789, or the next free one)"),
@@ -21,7 +21,7 @@ enum ClusterCreate: Command {
             .value("ingress-subnet", "CIDR", "Subnet for published ports (default 10.255.0.0/16)"),
         ],
         notes: [
-            "It checks the hosts and the ports between them first. If it stops, run it again: it continues where it was.",
+            "It checks the hosts and the ports between them first. If it stops, run it again: it resumes where it stopped.",
             "The new context becomes the default. A user other than root is added to the group martlet on the managers.",
         ],
         examples: [

@@ -11,11 +11,11 @@ enum ClusterRemove: Command {
         path: ["cluster", "rm"], summary: "Remove the cluster with all its data from its hosts, through ssh",
         options: [
             .flag("keep-package", "Leave Martlet installed and running, without a cluster and without data"),
-            .flag("yes", short: "y", "Do not ask"),
+            .flag("yes", short: "y", "Do not ask for confirmation"),
         ] + HostArguments.maintenance,
         notes: [
-            "It lists the volumes first, and asks. Folders of the hosts, shares and the backups in their target stay.",
-            "If it stops, run it again. The contexts that lead to its hosts are removed in the end.",
+            "It lists the volumes first, and asks for confirmation. Host directories, network shares and the backups in their target are not deleted.",
+            "If it stops, run it again. The contexts that point to its hosts are removed last.",
         ])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {

@@ -3,10 +3,10 @@ import Provisioning
 /// Upgrades the nodes one after the other.
 enum ClusterUpgrade: Command {
     static let syntax = Syntax(
-        path: ["cluster", "upgrade"], summary: "Install a new version on one node after the other, through ssh",
+        path: ["cluster", "upgrade"], summary: "Upgrade the nodes one at a time, through ssh",
         positionals: [.init("NODE", "Node name, ID or ID prefix (default: all nodes)", .any)],
         options: HostArguments.software + [
-            .value("image", "URL", "Update hosts with Martlet's OS image from this address")
+            .value("image", "URL", "Update hosts with Martlet's OS image from this URL")
         ]
             + HostArguments.maintenance,
         notes: [

@@ -14,8 +14,8 @@ enum Doctor: Command {
         ],
         options: [.value("report", "FILE", "Also write a .tar.gz archive for a bug report, without secrets")],
         notes: [
-            "It checks ports and MTU between all nodes, firewalls, each node's network, names, clocks, disks and helper programs. "
-                + "The exit status is 1 if it finds an error, and 0 if it finds only warnings.",
+            "It checks ports and MTU between all nodes, firewalls, each node's network, DNS, clocks, disks and "
+                + "helper programs. The exit status is 1 if it finds an error, and 0 if it finds only warnings.",
             "On a worker, outside of a cluster, and while there is no leader, it checks the node you are connected to.",
         ])
 

@@ -11,7 +11,7 @@ enum HostArguments {
 
     static let repository: [Syntax.Option] = [
         .value("repository", "URL", "Install from this apt repository, which 'make repository' has written"),
-        .value("repository-key", "FILE", "Public key of the repository, martlet.gpg in its folder"),
+        .value("repository-key", "FILE", "Public key of the repository, martlet.gpg in its directory"),
     ]
 
     static let software =
@@ -25,12 +25,13 @@ enum HostArguments {
             .value(
                 "network", "CIDR", "Range of the addresses at which nodes reach each other (default: a private one)"),
             .flag(
-                "ignore-checks", "Go on although ports between the hosts are closed, or other checks of the daemon fail"
+                "ignore-checks",
+                "Continue even if ports between the hosts are closed, or other checks of the daemon fail"
             ),
         ]
 
     static let maintenance: [Syntax.Option] = [
-        .value("ssh-user", "USER", "User for ssh (default: the one that added the node, or that of your ssh)"),
+        .value("ssh-user", "USER", "User for ssh (default: the one that added the node, or your ssh default)"),
         .value("timeout", "DURATION", "How long to wait for each step on a node (default 10m)"),
     ]
 

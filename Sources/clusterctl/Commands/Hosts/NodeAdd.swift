@@ -9,7 +9,7 @@ enum NodeAdd: Command {
         path: ["node", "add"], summary: "Install Martlet on hosts through ssh, and join them to the cluster",
         positionals: [HostArguments.hosts], options: [roleOption] + HostArguments.joining,
         notes: [
-            "It checks the hosts and their ports to all nodes first. If it stops, run it again: it continues where it was."
+            "It checks the hosts and their ports to all nodes first. If it stops, run it again: it resumes where it stopped."
         ],
         examples: [.init("clusterctl node add --package martlet.deb deploy@host4", "Add a worker")])
 

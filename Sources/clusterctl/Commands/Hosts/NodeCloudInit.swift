@@ -14,8 +14,8 @@ enum NodeCloudInit: Command {
             + HostArguments.repository,
         notes: [
             "Without --repository, the machine must have Martlet installed, as the OS image does.",
-            "Until the token expires, whoever reads the user data can join nodes. 'clusterctl manager token ROLE --rotate' ends "
-                + "that earlier.",
+            "Until the token expires, anyone with the user data can join nodes. "
+                + "'clusterctl manager token ROLE --rotate' revokes it earlier.",
         ],
         examples: [.init("clusterctl node cloud-init > user-data", "Write user data for a machine with the OS image")])
 

@@ -4,7 +4,7 @@ import Provisioning
 enum NodeReboot: Command {
     static let syntax = Syntax(
         path: ["node", "reboot"],
-        summary: "Drain nodes, reboot their hosts through ssh, and activate them, one after the other",
+        summary: "Drain nodes, reboot their hosts through ssh, and activate them, one at a time",
         positionals: [.init("NODE", "Node name, ID or ID prefix; self is the node you are connected to", .many)],
         options: HostArguments.maintenance,
         notes: ["No data is moved. Tasks whose volumes are on the node stop with its host, and start there again."])

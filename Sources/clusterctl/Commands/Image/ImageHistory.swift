@@ -6,7 +6,7 @@ import Platform
 /// Lists the steps that made an image.
 enum ImageHistory: Command {
     static let syntax = Syntax(
-        path: ["image", "history"], summary: "List the steps that made an image, the last one first",
+        path: ["image", "history"], summary: "Show the build steps of an image, latest first",
         positionals: [.init("IMAGE", "Image name or ID")])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {

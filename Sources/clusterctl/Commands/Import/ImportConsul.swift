@@ -16,7 +16,7 @@ enum ImportConsul: Command {
             .flag(
                 "limited-token", "Accept a token without the policy global-management, from which Consul may hide data"),
             .flag("dry-run", "Show the plan and change nothing"),
-            .flag("yes", short: "y", "Do not ask"),
+            .flag("yes", short: "y", "Do not ask for confirmation"),
         ],
         notes: [
             "Consul is only read. The token and the TLS files come from CONSUL_HTTP_TOKEN, CONSUL_HTTP_TOKEN_FILE, CONSUL_CACERT, "

@@ -14,11 +14,13 @@ enum ImportDocker: Command {
                 "Docker, or a manager of its swarm: ssh://USER@HOST or unix://PATH (default this host)"),
             .repeated("node", "HOST=NODE", "Node that replaces a host of Docker, if it is another machine"),
             .value("ssh-user", "USER", "User for ssh on the other hosts"),
-            .flag("host-paths-copied", "You have copied the mounted folders of hosts to their new nodes"),
+            .flag("host-paths-copied", "Confirm that you have copied the bind-mounted directories to the new nodes"),
             .flag("dry-run", "Show the plan and change nothing"),
-            .flag("yes", short: "y", "Do not ask"),
+            .flag("yes", short: "y", "Do not ask for confirmation"),
             .flag("undo", "Go back to Docker, with the data that was written in the cluster"),
-            .flag("discard-changes", "With --undo: let Docker go on with the data that it had at the switch"),
+            .flag(
+                "discard-changes",
+                "With --undo: restart the application in Docker with the data that it had at the switch"),
             .value("timeout", "DURATION", "How long to wait for an application to stop or start (default 5m)"),
         ],
         notes: [

@@ -11,8 +11,8 @@ enum JobHistory: Command {
         positionals: [.init("SERVICE", "Job name, ID or ID prefix")],
         options: [.flag("no-trunc", "Do not shorten IDs and messages")],
         notes: [
-            "'clusterctl task logs TASK' shows the output of a run while its task is kept: of each slot the last 5, and of the last "
-                + "5 runs that were started with 'clusterctl job run'."
+            "'clusterctl task logs TASK' shows the output of a run while its task is retained. That applies to "
+                + "the last 5 tasks of each slot, and to the last 5 runs that were started with 'clusterctl job run'."
         ])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {

@@ -9,8 +9,8 @@ enum JobList: Command {
         path: ["job", "ls"], summary: "List jobs with their schedules and last results",
         options: [.flag("quiet", short: "q", "Print only IDs")],
         notes: [
-            "All runs of a job use the image that its tag meant when the job was deployed. Where the tag has moved since, the list says so: "
-                + "deploy the job again to use the new image."
+            "All runs of a job use the image that its tag pointed to when the job was deployed. "
+                + "If the tag has moved since, the list says so: deploy the job again to use the new image."
         ])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {

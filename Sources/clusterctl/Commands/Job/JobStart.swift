@@ -6,21 +6,23 @@ import Platform
 /// Starts a run of a job.
 enum JobStart: Command {
     static let syntax = Syntax(
-        path: ["job", "run"], summary: "Start a run of a job, with variables of its own",
+        path: ["job", "run"], summary: "Start a run of a job, with its own variables",
         positionals: [
             .init("SERVICE", "Job name, ID or ID prefix"), .init("KEY=VALUE", "Variable for this run", .any),
         ],
         options: [
             .flag("wait", short: "w", "Wait until the run is over. The exit status is 0 if all its tasks completed"),
             .value("timeout", "DURATION", "How long to wait (default unlimited)"),
-            .value("key", "KEY", "Start no run if one in the job's history has this key, and report that run instead"),
+            .value(
+                "key", "KEY",
+                "Idempotency key: if a run in the job's history has it, report that run and start no new one"),
             .flag("quiet", short: "q", "Print only the number of the run"),
         ],
         notes: [
-            "Runs that are started like this go on beside each other and beside those of a schedule. "
-                + "The variable MARTLET_RUN_ID tells the program in which run it is.",
-            "If it stays unknown whether the run has started, the exit status is 69, and the error names the --key with which the command "
-                + "is safe to repeat.",
+            "These runs can overlap with each other and with scheduled runs. "
+                + "The variable MARTLET_RUN_ID identifies the run.",
+            "If it is unknown whether the run has started, the exit status is 69, and the error names the --key "
+                + "with which the command is safe to repeat.",
         ],
         examples: [.init("clusterctl job run import DATE=yesterday --wait", "Run a job for one day and wait for it")])
 

@@ -4,7 +4,7 @@ import HTTP
 /// Ends a run of a job.
 enum JobStop: Command {
     static let syntax = Syntax(
-        path: ["job", "stop"], summary: "End a run that was started with 'clusterctl job run'",
+        path: ["job", "stop"], summary: "Stop a run that was started with 'clusterctl job run'",
         positionals: [.init("SERVICE", "Job name, ID or ID prefix"), .init("RUN", "Number of the run")])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {

@@ -11,7 +11,7 @@ enum KeyValueExport: Command {
         path: ["kv", "export"], summary: "Print keys with their values as JSON, for 'kv import'",
         positionals: [.init("PREFIX", "Export only keys that begin with it", .optional)],
         options: KeyValueStore.consistency,
-        notes: ["The format is that of 'consul kv export'. The keys are as they were at one time."],
+        notes: ["The format is that of 'consul kv export'. The export is a consistent snapshot."],
         examples: [.init("clusterctl kv export shop/ >shop.json", "Save all keys that begin with shop/")])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {

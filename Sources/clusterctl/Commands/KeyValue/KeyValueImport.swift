@@ -13,7 +13,7 @@ enum KeyValueImport: Command {
     static let syntax = Syntax(
         path: ["kv", "import"], summary: "Set keys from the output of 'kv export'",
         positionals: [.init("FILE", "File, or - for standard input (default -)", .optional)],
-        options: [.value("prefix", "PREFIX", "Put this before each key")],
+        options: [.value("prefix", "PREFIX", "Prefix to add to each key")],
         notes: [
             "Files of 'consul kv export' work, too. The whole file is checked before the first key is set. Keys that are not in "
                 + "the file stay as they are. Many keys are set in several steps: if one fails, run the command again."

@@ -14,15 +14,16 @@ enum KeyValueLock: Command {
             .value("timeout", "DURATION", "Fail if the lock is not free within this time, such as 30s"),
             .value(
                 "ttl", "DURATION",
-                "Stop the command if no manager answers for this time, from 10s to 50s (default 15s)"),
+                "Stop the command if no manager responds for this time, from 10s to 50s (default 15s)"),
         ], trailing: "COMMAND ARG...",
         notes: [
             "The exit status is that of COMMAND. It is 125 if the lock was not free or was lost, 126 if COMMAND cannot be "
                 + "executed and 127 if it does not exist.",
             "If the lock is lost, COMMAND and all programs that it started get the signal TERM, and KILL 5 seconds later. Only "
                 + "after that can another command get the lock.",
-            "COMMAND finds in $\(LockedCommand.Variable.revision) a number that is higher for each later holder of the lock, and "
-                + "in $\(LockedCommand.Variable.slot) which of the NUMBER places it has.",
+            "$\(LockedCommand.Variable.revision) gives COMMAND a fencing token, a number that is higher for "
+                + "each later holder of the lock. $\(LockedCommand.Variable.slot) says which of the NUMBER "
+                + "slots it holds.",
         ],
         examples: [
             .init("clusterctl kv lock jobs/backup --try -- backup.sh", "Run a backup, unless one is running elsewhere"),

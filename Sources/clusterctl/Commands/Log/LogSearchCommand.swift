@@ -10,7 +10,7 @@ enum LogSearchCommand: Command {
 
     static let syntax = Syntax(
         path: ["log", "search"],
-        summary: "Search the logs that all nodes keep, also those of removed tasks and services",
+        summary: "Search the logs stored on all nodes, including those of removed tasks and services",
         positionals: [.init("TEXT", "Text that a line must contain (default: all lines match)", .optional)],
         options: [
             .value("stack", "STACK", "Search only this stack"),
@@ -20,22 +20,22 @@ enum LogSearchCommand: Command {
                 "since", "WHEN", "Search only lines since a time, such as 12h (ago), 2026-11-23 or 2026-11-23T18:00"),
             .value("until", "WHEN", "Search only lines before a time"),
             .flag("regex", short: "E", "TEXT is a regular expression in the syntax of Perl"),
-            .flag("ignore-case", short: "i", "Match upper and lower case alike"),
+            .flag("ignore-case", short: "i", "Ignore case"),
             .repeated(
                 "field", "NAME=VALUE",
-                "Find only lines of JSON with this member, such as level=error or http.status=500"),
-            .value("around", short: "C", "N", "Also show so many lines of the same task before and after each hit"),
+                "Find only JSON lines with this field, such as level=error or http.status=500"),
+            .value("around", short: "C", "N", "Also show this many lines of the same task before and after each match"),
             .flag("reverse", short: "r", "Show the newest lines first"),
-            .value("limit", short: "n", "N", "Stop after so many hits"),
-            .flag("routes", "Search the requests to routes, and not the output of tasks"),
+            .value("limit", short: "n", "N", "Stop after this many matches"),
+            .flag("routes", "Search the access logs of routes instead of the output of tasks"),
             .value("name", "HOST", "Find only requests for this host name. Implies --routes"),
             .value("status", "STATUS", "Find only requests with a status such as 502 or 5xx. Implies --routes"),
             .value("slower-than", "DURATION", "Find only requests that took longer, such as 500ms. Implies --routes"),
         ],
         notes: [
-            "Lines are merged by time. A hit has '|' before its text, and a line of context '-'. With --format json each line is one JSON object.",
-            "For requests, TEXT is looked for in 'CLIENT METHOD HOST/PATH'. --field and --task do not apply to them.",
-            "Nodes that did not answer are named at the end. The command then ends with status 1.",
+            "Lines are merged by time. A match has '|' before its text, and a line of context '-'. With --format json each line is one JSON object.",
+            "For requests, TEXT is matched against 'CLIENT METHOD HOST/PATH'. --field and --task do not apply to them.",
+            "Nodes that did not respond are named at the end. The command then exits with status 1.",
         ])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {

@@ -11,7 +11,9 @@ enum ManagerIdentity: Command {
         path: ["manager", "identity"], summary: "Show or rotate the keys that sign the identity tokens of tasks",
         positionals: [.init("ACTION", "show, enable, rotate, discovery or keys (default show)", .optional)],
         options: [
-            .value("issuer", "URL", "With enable: where you publish the documents yourself. '' restores the default"),
+            .value(
+                "issuer", "URL",
+                "With enable: the URL at which you publish the documents yourself. '' restores the default"),
             .flag("revoke", "With rotate: replace all keys, so that earlier tokens are no longer valid"),
         ],
         notes: [

@@ -20,7 +20,7 @@ enum NetworkCreate: Command {
             .flag("ipv6", "Give containers IPv6 addresses as well"),
             .flag("attachable", "Allow containers that do not belong to a service"),
             .flag("internal", "Do not connect containers to other networks or the internet"),
-            .flag("ingress", "Carry published ports between nodes, in the place of the network ingress"),
+            .flag("ingress", "Carry published ports between nodes, replacing the ingress network"),
             .repeated("label", "KEY=VALUE", "Label"),
             .repeated("opt", short: "o", "KEY=VALUE", "Driver option"),
         ])

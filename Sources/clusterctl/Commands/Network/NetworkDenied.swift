@@ -8,8 +8,8 @@ enum NetworkDenied: Command {
     static let syntax = Syntax(
         path: ["network", "denied"], summary: "List the connections that policies have denied or recorded",
         options: [
-            .value("service", "SERVICE", "Only those of this service"),
-            .value("stack", "STACK", "Only those of this stack"),
+            .value("service", "SERVICE", "Only connections of this service"),
+            .value("stack", "STACK", "Only connections of this stack"),
         ])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {

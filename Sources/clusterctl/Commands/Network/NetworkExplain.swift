@@ -5,7 +5,7 @@ import Platform
 /// Says whether network policies allow a connection.
 enum NetworkExplain: Command {
     static let syntax = Syntax(
-        path: ["network", "explain"], summary: "Say whether a connection is allowed, and by which rule",
+        path: ["network", "explain"], summary: "Show whether a connection is allowed, and by which rule",
         positionals: [
             .init("FROM", "A service, container=NAME, proxy, or an address"),
             .init("TO:PORT", "A service, container=NAME or an address, with the port: shop_db:5432, 192.0.2.1:53/udp"),

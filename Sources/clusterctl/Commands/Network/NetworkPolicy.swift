@@ -13,7 +13,7 @@ enum NetworkPolicy: Command {
                 "Deny the connections of services that no label allows: incoming, outgoing, all or none. record only records them"
             ),
             .repeated("block", "CIDR", "Add addresses that no container may reach"),
-            .repeated("unblock", "CIDR", "Remove such addresses"),
+            .repeated("unblock", "CIDR", "Remove addresses from the blocked list"),
         ])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {

@@ -4,7 +4,7 @@ import Platform
 /// Tries the way from a task to a service, and names the first step that fails.
 enum NetworkTest: Command {
     static let syntax = Syntax(
-        path: ["network", "test"], summary: "Try a connection from a task, and say why it fails",
+        path: ["network", "test"], summary: "Test a connection from a task, and explain why it fails",
         positionals: [
             .init("FROM", "A service, a task such as web.1, or a container"),
             .init("TO[:PORT]", "A name or an address as FROM uses it, with a TCP port"),
@@ -12,7 +12,7 @@ enum NetworkTest: Command {
         notes: [
             "It checks the name, the common network, the policies, the path between the nodes, large packets, and whether the "
                 + "program listens. The exit status is 1 if a step fails.",
-            "It needs the right to run commands in FROM, and no program in its image. Without PORT, it takes one on which TO listens.",
+            "It needs permission to run commands in FROM, but no tools in its image. Without PORT, it uses a port on which TO listens.",
         ],
         examples: [
             .init("clusterctl network test shop_web db:5432", "Find out why the shop does not reach its database")

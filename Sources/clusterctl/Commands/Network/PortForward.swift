@@ -8,17 +8,17 @@ import Synchronization
 /// Opens a port of a service on this machine's loopback address.
 enum PortForward: Command {
     static let syntax = Syntax(
-        path: ["port-forward"], summary: "Reach a port of a service at 127.0.0.1 of this machine",
+        path: ["port-forward"], summary: "Forward a local port on 127.0.0.1 to a service",
         positionals: [
             .init("SERVICE", "A service, a task such as db.1, or a container"),
             .init(
-                "[LOCAL:]PORT", "The container's TCP port, and the one on this machine if it is another; 0 for any",
+                "[LOCAL:]PORT", "The container's TCP port, and the local port if it differs; 0 for any",
                 .many),
         ],
         notes: [
             "The port need not be published. Each connection goes to a task that runs at that moment.",
-            "It needs the rights of 'clusterctl exec', and each connection is in the audit log. Every user of this machine can "
-                + "connect to the port.",
+            "It needs the same permissions as 'clusterctl exec', and each connection is in the audit log. "
+                + "Every user of this machine can connect to the port.",
         ],
         examples: [.init("clusterctl port-forward shop_db 15432:5432", "Reach a database as 127.0.0.1:15432")])
 

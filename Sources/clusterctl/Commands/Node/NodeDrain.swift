@@ -12,7 +12,7 @@ enum NodeDrain: Command {
             .flag("wait", "Wait until the nodes run no tasks. On a terminal this is the default"),
             .flag(
                 "stop-all",
-                "Also stop the tasks that have no other place. Those with volumes start again after 'node activate'"),
+                "Also stop the tasks that no other node can run. Those with volumes start again after 'node activate'"),
             .flag("move-volumes", "Move the volumes that keep tasks on the node to other nodes, with these tasks"),
             VolumeMove.bandwidthOption, .flag("plan", "Show what would move, and change nothing"),
             .flag("detach", short: "d", "Do not wait"),
@@ -20,7 +20,7 @@ enum NodeDrain: Command {
         ],
         notes: [
             "Tasks move in the update order and with the parallelism of their service. Those that depend on others stop first, and global services last.",
-            "A task keeps running if its volumes are on the node, or if no other node can run it. Waiting then ends with status 1 once the others have left.",
+            "A task keeps running if its volumes are on the node, or if no other node can run it. The command then exits with status 1 once the other tasks have moved.",
             "Containers that were started with 'clusterctl run' or by Docker clients stay on the node.",
         ])
 

@@ -6,7 +6,8 @@ import Platform
 /// Issues a token with which a worker returns after its certificate has expired.
 enum NodeRejoinToken: Command {
     static let syntax = Syntax(
-        path: ["node", "rejoin-token"], summary: "Let a worker return whose certificate expired while it was off",
+        path: ["node", "rejoin-token"],
+        summary: "Let a worker rejoin after its certificate expired while it was offline",
         positionals: [.init("NODE", "Node name, ID or ID prefix")],
         options: [
             .value("valid-for", "DURATION", "Time until the token expires, at most 7d (default 1h)"),
@@ -14,7 +15,7 @@ enum NodeRejoinToken: Command {
         ],
         notes: [
             "It prints a command to run on the worker, which keeps its ID, labels and volumes. A connected node is refused.",
-            "The token works once, and replaces the node's previous one. Whoever has it can become this node, so keep it secret.",
+            "The token works once, and replaces the node's previous one. Anyone who has it can become this node, so keep it secret.",
         ],
         examples: [.init("clusterctl node rejoin-token host4", "Print the command that brings host4 back")])
 

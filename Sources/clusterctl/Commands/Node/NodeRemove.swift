@@ -10,7 +10,7 @@ enum NodeRemove: Command {
         positionals: [.init("NODE", "Node name, ID or ID prefix", .many)],
         options: [
             .flag(
-                "force", short: "f", "Remove a node even if it is up or a manager, and give up the data in its volumes")
+                "force", short: "f", "Remove a node even if it is up or a manager, and abandon the data in its volumes")
         ],
         notes: [
             "Without --force, tasks whose volumes are on the node keep waiting until its host joins again.",

@@ -6,11 +6,13 @@ import Platform
 /// Shows what nodes have and tasks need, and what the loss of a node would cause.
 enum Capacity: Command {
     static let syntax = Syntax(
-        path: ["capacity"], summary: "Show what nodes have, what tasks need, and what the loss of a node would cause",
+        path: ["capacity"],
+        summary: "Show node capacity, the resources that tasks need, and the effect of losing a node",
         notes: [
-            "USED is the current use of the node's tasks, without file cache. NEEDED is the sum of their peaks in the last days, as far as they have been measured. "
-                + "OTHERS is what programs use that are not tasks.",
-            "The losses are computed by the cluster's own planners on a copy of its state. Nothing is changed.",
+            "USED is the current use of the node's tasks, without file cache. "
+                + "NEEDED is the sum of their peaks in the last days, as far as they have been measured. "
+                + "OTHERS is the use by processes that are not tasks.",
+            "Node failures are simulated by the cluster's own planners on a copy of its state. Nothing is changed.",
         ],
         examples: [.init("clusterctl capacity", "Check that the cluster survives the loss of any node")])
 

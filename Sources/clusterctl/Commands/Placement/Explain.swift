@@ -6,14 +6,15 @@ import Platform
 /// Says why tasks run where they do, or nowhere.
 enum Explain: Command {
     static let syntax = Syntax(
-        path: ["explain"], summary: "Explain why a service or a task runs where it does, or nowhere",
+        path: ["explain"], summary: "Explain why a service or a task runs on its nodes, or why it cannot be scheduled",
         positionals: [.init("SERVICE|TASK", "Name or ID of a service, or of a task such as web.1")],
         notes: [
-            "For a service, the list of nodes says where one more task would go. For a task, it says where that task would go if "
-                + "it was placed now. CHOICE 1 is the first choice. A node without a choice does not take the task.",
-            "'memory A + B of C' gives the need of the node's tasks, that of the new task, and what the node has for tasks.",
+            "For a service, the list of nodes says where one more task would go. "
+                + "For a task, it says where that task would go if it was placed now. CHOICE 1 is the first choice. "
+                + "A node without a choice cannot run the task.",
+            "'memory A + B of C' shows the memory that the node's tasks need (A), that the new task needs (B), and the node's capacity for tasks (C).",
         ],
-        examples: [.init("clusterctl explain web", "Show why tasks of web wait, node by node")])
+        examples: [.init("clusterctl explain web", "Show why tasks of web are pending, node by node")])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
         let path = ["cluster", "explain", arguments.positionals[0]]

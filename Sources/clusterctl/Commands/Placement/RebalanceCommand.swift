@@ -6,12 +6,12 @@ import Platform
 /// Moves tasks off overloaded nodes, and evens out the load.
 enum RebalanceCommand: Command {
     static let syntax = Syntax(
-        path: ["rebalance"], summary: "Show and carry out moves that even out the load of nodes",
+        path: ["rebalance"], summary: "Move tasks to balance the load across nodes",
         options: [
             .flag("yes", short: "y", "Do not ask before tasks are moved"),
             .value(
-                "auto", "on|off", "Whether tasks move by themselves (on in new clusters)"),
-            .flag("stop", "Begin no more moves"),
+                "auto", "on|off", "Whether tasks move automatically (on in new clusters)"),
+            .flag("stop", "Do not start any more moves"),
             .flag("detach", short: "d", "Do not wait until all tasks are moved"),
         ],
         notes: [
@@ -21,8 +21,8 @@ enum RebalanceCommand: Command {
                 + "These moves follow the update order of their service.",
         ],
         examples: [
-            .init("clusterctl rebalance", "Show what would move, and ask"),
-            .init("clusterctl rebalance --auto on", "Let the cluster move tasks by itself"),
+            .init("clusterctl rebalance", "Show what would move, and ask for confirmation"),
+            .init("clusterctl rebalance --auto on", "Let the cluster move tasks automatically"),
         ])
 
     private static let path = ["cluster", "rebalance"]

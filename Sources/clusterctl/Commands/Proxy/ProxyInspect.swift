@@ -5,7 +5,7 @@ import Model
 /// Shows the settings of the proxy.
 enum ProxyInspect: Command {
     static let syntax = Syntax(
-        path: ["proxy", "inspect"], summary: "Show the settings of the proxy, and the nodes on which it runs")
+        path: ["proxy", "inspect"], summary: "Show the settings of the reverse proxy, and the nodes on which it runs")
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
         try session.show([try await session.engine.fetch(JSONValue.self, ["cluster", "proxy"])])

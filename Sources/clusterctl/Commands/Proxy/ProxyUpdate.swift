@@ -8,39 +8,41 @@ enum ProxyUpdate: Command {
     private static let fileBytes = 64 << 10
 
     static let syntax = Syntax(
-        path: ["proxy", "update"], summary: "Change the settings of the proxy and of its certificates",
+        path: ["proxy", "update"], summary: "Change the settings of the reverse proxy and its certificates",
         options: [
             .flag("accept-terms", "Accept the terms of the certificate authority, so that certificates are ordered"),
             .value("email", "ADDRESS", "Contact for the certificate authority"),
             .value("http-port", "PORT", "Port for HTTP (default 80)"),
             .value("https-port", "PORT", "Port for HTTPS (default 443)"),
             .repeated(
-                "constraint", "EXPR", "Run the proxy only on such nodes, as in node.labels.edge==true (default: on all)"
+                "constraint", "EXPR",
+                "Run the proxy only on matching nodes, such as node.labels.edge==true (default: on all)"
             ),
             .value("traefik-labels", "on|off", "Serve the routes of Traefik's labels too (default off)"),
-            .repeated("trusted-range", "CIDR", "Addresses of load balancers whose X-Forwarded-* headers are believed"),
+            .repeated("trusted-range", "CIDR", "Addresses of load balancers whose X-Forwarded-* headers are trusted"),
             .repeated("proxy-protocol-range", "CIDR", "Addresses of load balancers that use the PROXY protocol"),
             .value("dashboard-host", "HOST", "Serve the dashboard, the logins and the API under this name"),
             .repeated("dashboard-range", "CIDR", "Addresses that may visit the dashboard"),
-            .value("floating-address", "IP", "Keep this address on one healthy node with a proxy"),
+            .value("floating-address", "IP", "Floating IP address, which is kept on one healthy node with a proxy"),
             .value(
                 "floating-command", "PATH",
-                "Program on the nodes with a proxy that is run with the address to move it at the provider"),
-            .value("acme-directory", "URL", "Directory of the certificate authority (default: Let's Encrypt)"),
+                "Program on the proxy nodes that moves the floating IP at the hosting provider. It gets the address as an argument"
+            ),
+            .value("acme-directory", "URL", "ACME directory URL of the certificate authority (default: Let's Encrypt)"),
             .value("acme-ca", "FILE", "Root certificate of that directory, if the managers do not trust it already"),
             .value("eab-id", "ID", "Key ID for external account binding"),
             .value("eab-key", "FILE", "File with its HMAC key, - for standard input"),
-            .value("challenge", "http|dns", "How names are validated (default http). Wildcards always use dns"),
+            .value("challenge", "http|dns", "ACME challenge type (default http). Wildcards always use dns"),
             .value("dns-server", "HOST[:PORT]", "Name server that accepts updates by RFC 2136"),
             .value("dns-key", "FILE", "File with its key, as tsig-keygen writes it or as ALGORITHM:NAME:SECRET"),
             .value(
                 "dns-command", "PATH", "Program on all managers that is run with present or cleanup, NAME and VALUE"),
             .value(
-                "dns-delay", "DURATION", "Time for a new record to reach all name servers of its zone (default 30s)"),
+                "dns-delay", "DURATION", "DNS propagation time for a new record (default 30s)"),
         ],
         notes: [
-            "Settings that you leave out stay. A repeated option replaces its whole list, and the value '' restores the default "
-                + "of a text or a list."
+            "Omitted settings are unchanged. A repeated option replaces its whole list, and the value '' "
+                + "restores the default of a string or a list."
         ],
         examples: [
             .init(

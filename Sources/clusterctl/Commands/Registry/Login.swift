@@ -14,9 +14,10 @@ enum Login: Command {
             .flag("password-stdin", "Read the password from standard input"),
         ],
         notes: [
-            "Prompts for what is not given. The password is not an argument, so that it does not appear in process lists.",
-            "The login is kept where docker keeps it: in ~/.docker/config.json or in the credential helper that the file names. "
-                + "So 'docker login' works for clusterctl too. The node that is asked checks the password.",
+            "Prompts for missing credentials. The password is not an argument, so that it does not appear in process lists.",
+            "The login is stored where docker stores it: in ~/.docker/config.json or in the credential helper "
+                + "that the file names. So 'docker login' works for clusterctl too. "
+                + "The node you are connected to checks the password.",
         ],
         examples: [
             .init(

@@ -12,7 +12,7 @@ enum RouteArguments {
     ]
 
     static let editOptions: [Syntax.Option] = [
-        .repeated("route-add", "HOST[/PATH][:PORT]", "Route to add, or to give another port"),
+        .repeated("route-add", "HOST[/PATH][:PORT]", "Route to add, or whose port to change"),
         .repeated("route-rm", "HOST[/PATH]", "Route to remove"),
         .repeated("route-opt", "KEY=VALUE", optionHelp),
         .repeated("route-opt-rm", "KEY", "Option of the routes to remove"),

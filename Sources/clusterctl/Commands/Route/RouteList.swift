@@ -9,7 +9,8 @@ enum RouteList: Command {
     private static let namedTasks = 3
 
     static let syntax = Syntax(
-        path: ["route", "ls"], summary: "List host names and paths with their tasks and certificates",
+        path: ["route", "ls"],
+        summary: "List the routes of the reverse proxy: host names and paths with their tasks and certificates",
         positionals: [.init("SERVICE", "Show only the routes of these services", .any)],
         notes: ["Warnings below the table say why a route is not served, or has no certificate."])
 

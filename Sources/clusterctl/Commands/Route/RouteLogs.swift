@@ -8,7 +8,7 @@ enum RouteLogs: Command {
     private static let longestLine = 1 << 20
 
     static let syntax = Syntax(
-        path: ["route", "logs"], summary: "Show the requests that the proxies of all nodes have served",
+        path: ["route", "logs"], summary: "Show the access logs of the reverse proxy from all nodes",
         positionals: [.init("SERVICE", "Show only the requests of these services", .any)],
         options: [
             .flag("follow", short: "f", "Keep printing new requests"),
@@ -16,8 +16,8 @@ enum RouteLogs: Command {
             .value("name", "HOST", "Show only the requests for this host name"),
         ],
         notes: [
-            "Each line has the time, the proxy's node, the client, the request, the status, the bytes and the time of the answer, "
-                + "and the task. With --format json it is one JSON object."
+            "Each line has the time, the proxy's node, the client, the request, the status, the size and "
+                + "duration of the response, and the task. With --format json it is one JSON object."
         ])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {

@@ -7,9 +7,9 @@ enum HealthArguments {
         .value("health-interval", "DURATION", "Time between two health checks (default 30s)"),
         .value("health-timeout", "DURATION", "Time that a health check may take (default 30s)"),
         .value("health-retries", "N", "Failures in a row that make a container unhealthy (default 3)"),
-        .value("health-start-period", "DURATION", "Time after the start in which failures do not count (default 0s)"),
+        .value("health-start-period", "DURATION", "Start period in which failures do not count (default 0s)"),
         .value("health-start-interval", "DURATION", "Time between health checks in the start period (default 5s)"),
-        .flag("no-healthcheck", "Do not check the health, even if the image says how"),
+        .flag("no-healthcheck", "Disable the health check, even if the image defines one"),
     ]
     static let names = Set(options.map(\.name))
 

@@ -31,7 +31,7 @@ enum ServiceDeploy: Command {
                 "Run three replicas and publish port 80 of the containers as port 8080 of every node"),
             .init(
                 "clusterctl service deploy worker --image app:1 --network shop --env QUEUE=jobs -- run-worker --verbose",
-                "Run another command than that of the image"),
+                "Override the command of the image"),
         ])
 
     static func run(_ given: Arguments, in session: Session) async throws {

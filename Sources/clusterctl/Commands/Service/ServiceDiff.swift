@@ -8,7 +8,7 @@ enum ServiceDiff: Command {
         path: ["service", "diff"], summary: "Show how two versions of a service differ",
         positionals: [
             .init("SERVICE", "Service name, ID or ID prefix"), .init("VERSION", "Number of the earlier version"),
-            .init("VERSION", "Number of the later version (default: the present one)", .optional),
+            .init("VERSION", "Number of the later version (default: the current one)", .optional),
         ], examples: [.init("clusterctl service diff web 3 5", "Show what changed from version 3 to version 5")])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {

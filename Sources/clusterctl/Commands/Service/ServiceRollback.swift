@@ -9,7 +9,7 @@ enum ServiceRollback: Command {
         positionals: [.init("SERVICE", "Service name, ID or ID prefix")],
         options: [
             .value("to", "N", "Return to version N (default: the last one that worked)"),
-            .value("from", "N", "Only if version N is the present one, so that nobody else's change is undone"),
+            .value("from", "N", "Only if version N is the current one, so that nobody else's change is undone"),
             Hazards.serviceOption,
         ] + ConvergenceWait.options,
         examples: [.init("clusterctl service rollback web --to 3", "Return to version 3 of 'service versions web'")])

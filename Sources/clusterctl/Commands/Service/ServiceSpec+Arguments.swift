@@ -15,10 +15,13 @@ extension ServiceSpec {
                     + "(default replicated)"),
             .value("max-concurrent", "N", "Number of tasks of a replicated job that run at once (default all)"),
             .value(
-                "schedule", "CRON", "When a job runs, in the words of cron, such as '30 2 * * *' (default once, now)"),
+                "schedule", "CRON", "Cron schedule of a job, such as '30 2 * * *' (default once, now)"),
             .value("timezone", "ZONE", "Time zone of the schedule, such as Europe/Berlin (default UTC)"),
-            .value("scale", "MIN-MAX", "Have the managers choose the number of tasks, such as 2-10, by --scale-cpu"),
-            .value("scale-cpu", "PERCENT", "CPU use to scale to, of what is reserved or limited (default 70%)"),
+            .value(
+                "scale", "MIN-MAX", "Autoscale the number of tasks within a range, such as 2-10, based on --scale-cpu"),
+            .value(
+                "scale-cpu", "PERCENT",
+                "Target CPU use for autoscaling, as a share of the reservation or limit (default 70%)"),
             .repeated("network", "NETWORK", "Network to connect to: NAME or name=NAME,alias=ALIAS"),
             .repeated(
                 "publish", short: "p", "PORTS",
@@ -44,9 +47,10 @@ extension ServiceSpec {
             .repeated("generic-resource", "KIND=N", "Other resources to reserve for each task, such as gpu=1"),
             .value(
                 "priority", "N",
-                "0 to 100: a task without a place displaces others whose priority is at least 10 lower (default 50)"),
+                "0 to 100: a task that fits nowhere preempts tasks whose priority is at least 10 lower (default 50)"),
             .value(
-                "restart-condition", "WHEN", "When to restart a task that ended: none, on-failure or any (default any)"),
+                "restart-condition", "WHEN", "When to restart a task that exited: none, on-failure or any (default any)"
+            ),
             .value("restart-delay", "DURATION", "Delay before a restart (default 5s)"),
             .value("restart-max-attempts", "N", "Maximum number of restarts (default unlimited)"),
             .value("restart-window", "DURATION", "Time window in which restarts count towards the maximum"),
@@ -64,7 +68,7 @@ extension ServiceSpec {
             .repeated("host-entry", "NAME:IP", "Entry to add to /etc/hosts"),
             .value(
                 "log-driver", "NAME",
-                "Where the output goes: json-file (default), local, syslog, journald, gelf, fluentd or none"),
+                "Log driver: json-file (default), local, syslog, journald, gelf, fluentd or none"),
             .repeated(
                 "log-opt", "KEY=VALUE",
                 "Option of the log driver, such as max-size, the size of one file (default 10m), max-file, the number of files "

@@ -11,7 +11,7 @@ extension ServiceSpec {
             .value(
                 "args", "COMMAND",
                 "New command. Arguments are separated by spaces; for others put the command after '--'"),
-            .flag("force", "Restart all tasks even if nothing changes, with the image that its tag means now"),
+            .flag("force", "Restart all tasks even if nothing changes, with the image that its tag points to now"),
             .repeated("env-add", short: "e", "KEY=VALUE", "Environment variable to add or change"),
             .repeated("env-file", "FILE", "Add or change the environment variables of a file"),
             .repeated("env-rm", "KEY", "Environment variable to remove"),

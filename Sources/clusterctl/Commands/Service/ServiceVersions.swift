@@ -8,10 +8,10 @@ enum ServiceVersions: Command {
     static let syntax = Syntax(
         path: ["service", "versions"], summary: "List the last versions of a service",
         positionals: [.init("SERVICE", "Service name, ID or ID prefix")],
-        options: [.value("diff", "N", "Show how version N differs from the present one")],
+        options: [.value("diff", "N", "Show how version N differs from the current one")],
         notes: [
-            "The last ten versions are kept. Another number of replicas is no new version. 'clusterctl service rollback SERVICE --to N' "
-                + "returns to one."
+            "The last ten versions are kept. Scaling does not create a version. "
+                + "'clusterctl service rollback SERVICE --to N' returns to one."
         ])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {

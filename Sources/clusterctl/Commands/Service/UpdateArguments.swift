@@ -8,7 +8,7 @@ enum UpdateArguments {
         .value("update-delay", "DURATION", "Delay between batches of an update"),
         .value(
             "update-order", "ORDER",
-            "stop-first or start-first: which of the old and the new task goes first (default stop-first)"),
+            "stop-first or start-first: whether the old task stops before the new one starts (default stop-first)"),
         .value(
             "update-failure-action", "ACTION",
             "What to do if an update fails: pause, continue or rollback (default pause)"),
@@ -16,12 +16,13 @@ enum UpdateArguments {
         .value(
             "update-max-failure-ratio", "RATIO", "Share of tasks that may fail in an update, from 0 to 1 (default 0)"),
         .value(
-            "update-strategy", "STRATEGY", "rolling, or blue-green: all at once, beside the old tasks (default rolling)"
+            "update-strategy", "STRATEGY",
+            "rolling, or blue-green: all at once, alongside the old tasks (default rolling)"
         ),
         .value("update-keep", "DURATION", "How long the old tasks stay after a blue-green update (default 10m)"),
         .value(
             "canary", "N",
-            "Number of tasks that get a new version first, until 'service promote'; 0 for none (default 0)"),
+            "Number of canary tasks that get a new version first, until 'service promote'; 0 for none (default 0)"),
         .value("rollback-parallelism", "N", "Number of tasks to roll back at once, 0 for all (default 1)"),
         .value("rollback-delay", "DURATION", "Delay between batches of a rollback"),
         .value("rollback-order", "ORDER", "stop-first or start-first, for a rollback (default stop-first)"),

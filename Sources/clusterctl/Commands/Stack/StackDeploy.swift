@@ -12,22 +12,22 @@ enum StackDeploy: Command {
         options: StackFileArguments.options + [
             ProjectFiles.option, StackFileArguments.bundleOption, StackDeployment.unsupportedOption,
             .flag("prune", "Remove services that the files no longer have"),
-            .flag("build", "Build all images that the files say how to build. Otherwise only those that are missing"),
+            .flag("build", "Build all images that have a build section. By default, only missing images are built"),
             ProjectFiles.updateOption, VolumeRenewal.option, Hazards.option,
-            .flag("with-registry-auth", "Accepted for users of docker: your logins at registries are always used"),
+            .flag("with-registry-auth", "Accepted for compatibility with docker: your registry logins are always used"),
             .value(
                 "resolve-image", "WHEN",
-                "When to look up what the tag of an image stands for: changed, if the file names another one, or always "
+                "When to resolve an image tag to a digest: changed, if the file names another image, or always "
                     + "(default changed)"),
         ] + ConvergenceWait.options,
         notes: [
             "Only what differs from the cluster is changed. Run 'clusterctl stack plan' to see it first.",
-            "Each deployment is a release, which the managers roll out. It goes on if this command is interrupted.",
+            "Each deployment is a release, which the managers roll out. It continues if this command is interrupted.",
             "Services start in the order of 'depends_on', and wait for its conditions, also with --detach.",
             "Images are built on the node that you are connected to.",
         ],
         examples: [
-            .init("clusterctl stack deploy shop", "Deploy the compose.yaml of this folder as the stack shop"),
+            .init("clusterctl stack deploy shop", "Deploy the compose.yaml in the current directory as the stack shop"),
             .init(
                 "clusterctl stack deploy -c compose.yaml -c production.yaml --prune shop",
                 "Merge two files, and remove services that they no longer have"),

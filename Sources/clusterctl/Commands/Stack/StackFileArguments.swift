@@ -14,7 +14,7 @@ enum StackFileArguments {
                 + "(default $COMPOSE_FILE or compose.yaml)"
         ).also("-f", "--file"),
         .repeated("env-file", "FILE", "Variables for the Compose files (default .env beside the first one)"),
-        .repeated("profile", "NAME", "Also the services of this profile, * for all ($COMPOSE_PROFILES)"),
+        .repeated("profile", "NAME", "Also enable the services of this profile, * for all ($COMPOSE_PROFILES)"),
     ]
 
     static let bundleOption = Syntax.Option.value(
@@ -66,12 +66,12 @@ enum StackFileArguments {
 
     static let stackName = Syntax.Positional(
         "STACK",
-        "Name of the stack, which begins the names of its services (default the 'name' in the file, or its folder)",
+        "Name of the stack, the prefix of its service names (default the 'name' in the file, or its directory)",
         .optional)
 
     /// The first argument of commands that read no Compose files.
     static let optionalName = Syntax.Positional(
-        "STACK", "Name of the stack (default that of the Compose file in this folder)", .optional)
+        "STACK", "Name of the stack (default from the Compose file in the current directory)", .optional)
 
     /// The arguments with the name of this folder's stack, if they name none.
     static func naming(_ given: Arguments) throws -> Arguments {

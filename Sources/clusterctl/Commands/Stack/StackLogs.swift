@@ -7,7 +7,7 @@ enum StackLogs: Command {
         path: ["stack", "logs"], summary: "Show the logs of the services of a stack",
         positionals: [
             StackFileArguments.optionalName,
-            .init("SERVICE", "Service as the files name it (default all)", .any),
+            .init("SERVICE", "Service name in the Compose files (default all)", .any),
         ],
         options: LogQuery.options + [.flag("raw", "Print lines without the task name")],
         examples: [.init("clusterctl stack logs shop web --tail 20 --follow", "Watch the output of one service")])

@@ -10,9 +10,9 @@ enum StackOutdated: Command {
         path: ["stack", "outdated"], summary: "Show which services of a stack have a newer image or version",
         positionals: [StackFileArguments.optionalName],
         notes: [
-            "Images that the stack builds, and those that its files name by digest, are left out.",
-            "The command starts the look that the cluster makes once a day. So 'martlet.image.update' may begin an update, in its window.",
-            "'clusterctl stack upgrade' takes the newer builds. 'clusterctl stack edit' sets a newer version.",
+            "Images that the stack builds, and those that its files pin by digest, are skipped.",
+            "The command runs the cluster's daily check for newer images. So 'martlet.image.update' may begin an update, in its window.",
+            "'clusterctl stack upgrade' deploys the newer builds. 'clusterctl stack edit' sets a newer version.",
         ])
 
     static func run(_ given: Arguments, in session: Session) async throws {

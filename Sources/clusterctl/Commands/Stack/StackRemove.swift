@@ -9,27 +9,31 @@ enum StackRemove: Command {
     static let syntax = Syntax(
         path: ["stack", "rm"],
         summary: "Remove stacks: their services, networks, secrets, configs, releases and settings",
-        positionals: [.init("STACK", "Name of the stack (default that of the Compose file in this folder)", .any)],
+        positionals: [
+            .init("STACK", "Name of the stack (default from the Compose file in the current directory)", .any)
+        ],
         options: [
-            .value("timeout", "DURATION", "How long to wait for tasks to end, so that networks can go (default 2m)"),
+            .value(
+                "timeout", "DURATION",
+                "How long to wait for tasks to stop, so that networks can be removed (default 2m)"),
             .flag(
                 "volumes", short: "v",
-                "Also remove the stack's volumes with their data, its keys and its kept logs, on all nodes. Lists them and asks first"
+                "Also remove the stack's volumes with their data, its keys and its stored logs, on all nodes. Lists them and asks first"
             ),
-            .flag("variables", "Also remove the stack's variables, although its data stays. Asks first about secrets"),
+            .flag("variables", "Also remove the stack's variables, even if its data is kept. Asks first about secrets"),
             .flag("plan", "List what would be removed, without removing anything"),
             .flag(
                 "yes", short: "y",
-                "Do not ask about volumes, variables or the stack of this folder, or after a rollback with data that has failed"
+                "Do not ask about volumes, variables or the stack of the current directory, or after a failed rollback with data"
             ),
         ],
         notes: [
             "A service is removed after those that depend on it have stopped, and global services last.",
             "Without --volumes, volumes and keys stay, because they may hold data. Only those of a preview are removed.",
-            "--volumes keeps folders of nodes, external volumes, shares, and volumes that other services name. Backups stay too.",
-            "The variables stay until the stack's volumes and directories are deleted, because they may be the passwords of that data. The next deployment has them.",
-            "The previews of a stack are stacks of their own, and stay until their time is over.",
-            "A network stays while a node that is down has a task on it. The command then ends with status 1.",
+            "--volumes keeps bind mounts, external volumes, network shares, and volumes that other services use. Backups are kept too.",
+            "The variables stay until the stack's volumes and directories are deleted, because they may be the passwords of that data. The next deployment reuses them.",
+            "The previews of a stack are separate stacks, and remain until they expire.",
+            "A network stays while a node that is down has a task on it. The command then exits with status 1.",
         ])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {

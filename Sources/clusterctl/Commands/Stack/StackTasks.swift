@@ -12,7 +12,7 @@ enum StackTasks: Command {
             .flag("no-trunc", "Do not shorten IDs and messages"),
             .flag("quiet", short: "q", "Print only IDs"),
         ],
-        examples: [.init("clusterctl stack ps shop --all --no-trunc", "Show why earlier tasks have ended")])
+        examples: [.init("clusterctl stack ps shop --all --no-trunc", "Show why earlier tasks exited")])
 
     static func run(_ given: Arguments, in session: Session) async throws {
         let arguments = try StackFileArguments.naming(given)

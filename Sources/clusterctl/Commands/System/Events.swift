@@ -10,7 +10,7 @@ enum Events: Command {
     }
 
     static let syntax = Syntax(
-        path: ["events"], summary: "Print what happens to containers, images, volumes and networks on this node",
+        path: ["events"], summary: "Stream events of containers, images, volumes and networks on this node",
         options: [
             .repeated("filter", short: "f", "KEY=VALUE", "Only events that match, such as type=container or event=die"),
             .value(

@@ -20,7 +20,7 @@ enum TimelineCommand: Command {
                 "limit", short: "n", "N", "Number of newest entries to show (default \(TimelineListing.defaultLimit))"),
         ],
         notes: [
-            "The managers keep the entries for 30 days. Times are in UTC. A token gets the entries about the objects that it may read."
+            "The managers keep the entries for 30 days. Times are in UTC. A token sees only entries about objects that it may read."
         ])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {

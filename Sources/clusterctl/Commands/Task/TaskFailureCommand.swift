@@ -8,7 +8,8 @@ enum TaskFailureCommand: Command {
     private static let marks = Array("▁▂▃▄▅▆▇█")
 
     static let syntax = Syntax(
-        path: ["task", "failure"], summary: "Show a failed task's last lines, its memory, and what changed before",
+        path: ["task", "failure"],
+        summary: "Show a failed task's last log lines, its memory use, and the changes before it failed",
         positionals: [.init("TASK", "Task ID or ID prefix, or a service for its last failed task")],
         notes: ["The task and its service may have been removed. 'clusterctl timeline' lists the failed tasks."])
 

@@ -34,8 +34,8 @@ enum TemplateRender: Command {
         examples: [
             .init(
                 "clusterctl template haproxy.tmpl:/etc/haproxy/haproxy.cfg:'systemctl reload haproxy'",
-                "Keep HAProxy in step with the cluster"),
-            .init("clusterctl template --once motd.tmpl:-", "Print what a template becomes"),
+                "Keep HAProxy in sync with the cluster"),
+            .init("clusterctl template --once motd.tmpl:-", "Print a rendered template"),
         ])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {

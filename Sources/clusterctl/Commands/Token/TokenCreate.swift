@@ -36,7 +36,7 @@ enum TokenCreate: Command {
             Beside 'rules', "require": {"userns": "auto"} or {"runtime": "runsc"} isolates all containers that the token creates.
             """,
             """
-            Some actions need admin access. For 'service' and 'container': privileged containers, and files, devices and other rights
+            Some actions need admin access. For 'service' and 'container': privileged containers, and files, devices and other privileges
             of the node; for 'service' also wildcard and default routes. For 'volume': driver options. For 'node': promoting,
             demoting and removing nodes. For 'cluster': tokens, certificates and backups. A service can use the secrets, configs
             and networks that the token can read.

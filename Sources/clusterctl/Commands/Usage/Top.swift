@@ -20,11 +20,12 @@ enum Top: Command {
         options: [
             .value("of", "WHAT", "What to show first: nodes (default), services, tasks or routes"),
             .value("sort", "FIELD", "Order: cpu (default), memory or name"),
-            .flag("once", "Print the figures once, also on a terminal"),
+            .flag("once", "Print the metrics once, also on a terminal"),
         ], trailing: "PS-OPTIONS", passesOn: true,
         notes: [
-            "Keys: n, s, t and r show nodes, services, tasks and routes; c, m and a sort by CPU, memory and name; q ends. "
-                + "Routes are sorted by their requests or by name. Agents measure every 10 seconds. 'clusterctl stats' shows single containers each second."
+            "Keys: n, s, t and r show nodes, services, tasks and routes; c, m and a sort by CPU, memory and "
+                + "name; q quits. Routes are sorted by their requests or by name. Agents measure every 10 seconds. "
+                + "'clusterctl stats' shows single containers every second."
         ])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {

@@ -3,13 +3,13 @@ import Model
 /// The options that name a role, for users and for tokens.
 enum RoleOptions {
     static let all: [Syntax.Option] = [
-        .value("role", Role.Name.allCases.map(\.rawValue).joined(separator: "|"), "Ready policy"),
+        .value("role", Role.Name.allCases.map(\.rawValue).joined(separator: "|"), "Predefined role"),
         .repeated("stack", "NAME", "Limit a viewer or a deployer to this stack"),
         .repeated("domain", "DOMAIN", "Domain that the routes of these stacks may use, with the names below it"),
     ]
 
     static let note = """
-        A guest has no rights in the cluster, and can visit routes that list the user. A viewer reads everything but secrets. A deployer
+        A guest has no permissions in the cluster, and can visit routes that list the user. A viewer reads everything but secrets. A deployer
         also changes services, stacks and their data, and opens terminals, but gets no access to the nodes. An admin may do everything.
         """
 

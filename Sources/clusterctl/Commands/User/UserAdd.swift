@@ -8,8 +8,8 @@ enum UserAdd: Command {
     /// The options that `user update` has too.
     static let options =
         RoleOptions.all + [
-            .value("email", "ADDRESS", "Mail address that applications get in Remote-Email"),
-            .repeated("group", "NAME", "Group that routes can admit"),
+            .value("email", "ADDRESS", "Email address that applications get in Remote-Email"),
+            .repeated("group", "NAME", "Group that routes can grant access to"),
         ]
 
     static let syntax = Syntax(

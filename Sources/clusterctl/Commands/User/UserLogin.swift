@@ -17,8 +17,9 @@ enum UserLogin: Command {
         ],
         notes: [
             "On a machine without a browser, open the link on another one, and paste the code that it shows.",
-            "The session is saved as a context, which becomes the default. It lasts 30 days, or 12 hours with a provider. git gets it for "
-                + "pushes to URL/git/STACK.git. '--tls-ca' names the root of a certificate that this machine does not trust.",
+            "The session is saved as a context, which becomes the default. "
+                + "It lasts 30 days, or 12 hours with a provider. git gets it for pushes to URL/git/STACK.git. "
+                + "'--tls-ca' names the CA of a certificate that this machine does not trust.",
         ])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {

@@ -6,7 +6,7 @@ import Model
 /// Ends the session of `user login`.
 enum UserLogout: Command {
     static let syntax = Syntax(
-        path: ["user", "logout"], summary: "End the session of the present context, and remove that context")
+        path: ["user", "logout"], summary: "Log out of the current context, and remove that context")
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
         guard let token = try Destination.resolve(arguments, session.environment).token else {

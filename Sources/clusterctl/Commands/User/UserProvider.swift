@@ -14,8 +14,8 @@ enum UserProvider: Command {
             .value("issuer", "URL", "Issuer, as the provider's discovery document names it"),
             .value("client-id", "ID", "ID of the client at the provider"),
             .value("client-secret-file", "FILE", "File with the client's secret, - for standard input"),
-            .repeated("rule", "RULE", "Gives a role to a group, a mail domain or an address"),
-            .repeated("scope", "NAME", "Further scope to ask for, such as groups"),
+            .repeated("rule", "RULE", "Gives a role to a group, an email domain or an email address"),
+            .repeated("scope", "NAME", "Additional scope to request, such as groups"),
             .value("groups-claim", "NAME", "Claim that lists a person's groups (default groups)"),
             .value("title", "TEXT", "Name of the provider on the login page (default: its host)"),
             .value("ca", "FILE", "Root certificate of the provider, if the managers do not trust it already"),
@@ -27,7 +27,7 @@ enum UserProvider: Command {
             viewer:STACK,... or deployer:STACK,...[:DOMAIN,...]. A person gets the roles of all rules that match, and cannot log in without
             one. Changed rules apply at once.
             """,
-            "Settings that you leave out stay. A repeated option replaces its whole list, and the value '' restores the default.",
+            "Omitted settings are unchanged. A repeated option replaces its whole list, and the value '' restores the default.",
         ],
         examples: [
             .init(

@@ -8,7 +8,7 @@ enum DataList: Command {
     static let syntax = Syntax(
         path: ["data"], summary: "List where services keep data, and when it was last backed up",
         positionals: [.init("STACK", "Only the services of this stack", .optional)],
-        notes: ["A container is listed if it has written more than 100 MB outside of its volumes and folders."])
+        notes: ["A container is listed if it has written more than 100 MB outside of its volumes and bind mounts."])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
         let places = try await session.engine.fetch(

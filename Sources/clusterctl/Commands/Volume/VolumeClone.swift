@@ -8,9 +8,9 @@ enum VolumeClone: Command {
         path: ["volume", "clone"], summary: "Create a volume from a snapshot, on the same node",
         positionals: [.init("VOLUME", "A volume of the driver martlet"), .init("NAME", "The name of the new volume")],
         options: [
-            OperationWait.nodeOption, .value("snapshot", "SNAPSHOT", "Snapshot name or ID (default the present state)"),
+            OperationWait.nodeOption, .value("snapshot", "SNAPSHOT", "Snapshot name or ID (default the current state)"),
         ],
-        notes: ["The clone takes room only for what changes. It has no standby copies."])
+        notes: ["The clone uses disk space only for changed data. It has no standby copies."])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
         let request = SnapshotRequest(name: arguments.positionals[1], snapshot: arguments.value("snapshot"))

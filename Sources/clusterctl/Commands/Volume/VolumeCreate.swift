@@ -7,11 +7,11 @@ enum VolumeCreate: Command {
     private static let csiOptions: [Syntax.Option] = [
         .value("scope", "single|multi", "CSI: whether one node or several use it at a time (default single)"),
         .value("sharing", "none|readonly|onewriter|all", "CSI: which tasks use it at a time (default none: one task)"),
-        .value("size", "SIZE", "CSI: the least size, such as 20G"),
-        .value("fs-type", "TYPE", "CSI: its file system, such as xfs"),
-        .repeated("mount-flag", "FLAG", "CSI: option for its mounts, such as noatime"),
+        .value("size", "SIZE", "CSI: minimum size, such as 20G"),
+        .value("fs-type", "TYPE", "CSI: file system type, such as xfs"),
+        .repeated("mount-flag", "FLAG", "CSI: mount option, such as noatime"),
         .repeated("secret", "KEY=SECRET", "CSI: a secret of the cluster that the plugin gets under this key"),
-        .repeated("topology", "KEY=VALUE", "CSI: where it is created, such as a zone"),
+        .repeated("topology", "KEY=VALUE", "CSI: topology to create it in, such as a zone"),
     ]
 
     static let syntax = Syntax(

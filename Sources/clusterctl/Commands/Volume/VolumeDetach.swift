@@ -4,11 +4,11 @@ import HTTP
 /// Releases the claim of a lost node on a CSI volume.
 enum VolumeDetach: Command {
     static let syntax = Syntax(
-        path: ["volume", "detach"], summary: "Take a volume of a CSI plugin from a node that is lost",
+        path: ["volume", "detach"], summary: "Detach a CSI volume from a lost node",
         positionals: [.init("VOLUME", "Volume name"), .init("NODE", "Host name or ID of the node")],
-        options: [.flag("yes", short: "y", "Confirm that the node is off, without a question")],
+        options: [.flag("yes", short: "y", "Confirm that the node is off, without a prompt")],
         notes: [
-            "Turn the node off first. If it is only cut off, two nodes write to the volume, which can destroy its file system."
+            "Turn the node off first. If it is only unreachable, two nodes write to the volume, which can destroy its file system."
         ])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {

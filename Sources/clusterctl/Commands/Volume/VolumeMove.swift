@@ -5,26 +5,26 @@ import Model
 /// Moves a volume and its tasks to another node.
 enum VolumeMove: Command {
     static let bandwidthOption = Syntax.Option.value(
-        "bandwidth", "SIZE", "The most bytes a second that a move sends (default 100M)")
+        "bandwidth", "SIZE", "Bandwidth limit of a move, in bytes per second (default 100M)")
 
     static let syntax = Syntax(
         path: ["volume", "move"], summary: "Move a volume and its tasks to another node",
         positionals: [
-            .init("VOLUME", "Volume name, or the path of a folder"),
-            .init("NODE", "The node that gets it (default one that fits)", .optional),
+            .init("VOLUME", "Volume name, or the path of a bind mount"),
+            .init("NODE", "Destination node (default any suitable node)", .optional),
         ],
         options: [
             OperationWait.nodeOption, bandwidthOption,
             .value("driver", "DRIVER", "martlet converts VOLUME to a volume with snapshots and copies"),
             .repeated("opt", short: "o", "KEY=VALUE", "Option of that driver, such as copies=2"),
             .flag("plan", "Show what would move, and change nothing"), .flag("detach", short: "d", "Do not wait"),
-            .flag("cancel", "End a move that is under way. The data stays where it was"),
+            .flag("cancel", "Cancel a running move. The data stays where it was"),
         ],
         notes: [
             "The data is copied while the tasks run. They stop only for the last changes.",
             "Other volumes of these tasks, and other tasks of these volumes, move too.",
-            "With --driver, NODE may be the volume's own. Its tasks then stop for the whole copy.",
-            "The move goes on if this command is interrupted.",
+            "With --driver, NODE may be the volume's current node. Its tasks then stop for the whole copy.",
+            "The move continues if this command is interrupted.",
         ], examples: [.init("clusterctl volume move shop_data host3", "Move a database to host3")])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {

@@ -11,12 +11,12 @@ enum VolumePromote: Command {
             .init("NODE", "The node whose copy is used (default the newest)", .optional),
         ],
         options: [
-            OperationWait.nodeOption, .flag("yes", short: "y", "Confirm that the old node is off, without a question"),
-            .flag("empty", "Start the tasks without those of their volumes that have no copy"),
+            OperationWait.nodeOption, .flag("yes", short: "y", "Confirm that the old node is off, without a prompt"),
+            .flag("empty", "Start the tasks without the volumes that have no copy"),
         ],
         notes: [
             "Writes since the copy was made are lost. If the old node returns, its data is set aside.",
-            "Turn the old node off first. Without failover=auto, its tasks keep running while it is only cut off.",
+            "Turn the old node off first. Without failover=auto, its tasks keep running while it is only unreachable.",
         ])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {

@@ -7,11 +7,11 @@ enum VolumePrune: Command {
         path: ["volume", "prune"], summary: "Remove anonymous volumes on this node that no container uses",
         options: Pruning.options + [
             .flag("all", short: "a", "Also remove named volumes, and the anonymous volumes of stacks"),
-            .flag("cluster", "Remove the volumes on all nodes that no service names. Lists them first"),
+            .flag("cluster", "Remove the volumes on all nodes that no service references. Lists them first"),
         ],
         notes: [
-            "With --cluster, a volume stays if any service names it, even one that is stopped or runs on another node.",
-            "Folders of nodes, shares and CSI volumes stay too. Without --all, only anonymous volumes of removed stacks go.",
+            "With --cluster, a volume stays if any service references it, even one that is stopped or runs on another node.",
+            "Bind mounts, network shares and CSI volumes stay too. Without --all, only anonymous volumes of removed stacks are removed.",
         ])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {

@@ -5,11 +5,11 @@ import Model
 /// Gives up the data of tasks.
 enum VolumeRelease: Command {
     static let syntax = Syntax(
-        path: ["volume", "release"], summary: "Give up a task's data, so that it can start on another node",
+        path: ["volume", "release"], summary: "Release a task from its volumes, so that it can start on another node",
         positionals: [.init("TASK", "Task such as db.1, or a service with one replica", .many)],
         notes: [
             "The task stops and starts on any available node, with empty volumes unless that node has some of the same names.",
-            "Services of a stack that share the volumes give them up too.",
+            "Services of a stack that share the volumes release them too.",
             "The volumes are not deleted. 'clusterctl volume bind' brings the task back to them.",
         ])
 

@@ -7,7 +7,9 @@ enum VolumeRemove: Command {
     static let syntax = Syntax(
         path: ["volume", "rm"], summary: "Remove volumes that no container uses",
         positionals: [
-            .init("VOLUME", "Volume name, or the path of a folder, whose files stay unless it is set aside", .many)
+            .init(
+                "VOLUME", "Volume name, or the path of a directory, whose files are kept unless it was set aside", .many
+            )
         ],
         options: [
             .flag(

@@ -6,17 +6,17 @@ import Model
 enum VolumeReplace: Command {
     static let syntax = Syntax(
         path: ["volume", "replace"],
-        summary: "Allow services to mount another volume or folder in place of one with data",
+        summary: "Allow services to mount another volume or directory in place of one with data",
         positionals: [
-            .init("OLD", "The volume or folder that they mount now"),
-            .init("NEW", "The volume or folder that the next deployment names"),
+            .init("OLD", "The volume or directory that they mount now"),
+            .init("NEW", "The volume or directory that the next deployment names"),
         ],
         options: [
             .flag(
                 "copy",
                 "Copy the files to NEW before the first task starts with it. NEW must be empty, or have a database's older files"
             ),
-            .flag("empty", "Copy nothing. Tasks start with what NEW has"),
+            .flag("empty", "Copy nothing. Tasks start with the contents of NEW"),
         ],
         notes: [
             "The choice applies to the next task of the service. OLD keeps its files.",

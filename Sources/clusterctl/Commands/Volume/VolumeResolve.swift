@@ -5,7 +5,7 @@ import Model
 /// Decides what happens to the files that a failed first start has left.
 enum VolumeResolve: Command {
     static let syntax = Syntax(
-        path: ["volume", "resolve"], summary: "Discard or accept the incomplete data of a first start that has failed",
+        path: ["volume", "resolve"], summary: "Discard or accept the incomplete data of a failed first start",
         positionals: [
             .init("VOLUME", "The volume or directory with the data"),
             .init("TASK", "The ID of the task that has written it, as the error gives it"),

@@ -11,11 +11,11 @@ enum VolumeSnapshots: Command {
             .init("ACTION", "create, ls, restore or rm"), .init("VOLUME", "Volume name"),
             .init("SNAPSHOT", "Snapshot name or ID", .optional),
         ],
-        options: [OperationWait.nodeOption, .flag("yes", short: "y", "Restore without a question")],
+        options: [OperationWait.nodeOption, .flag("yes", short: "y", "Restore without confirmation")],
         notes: [
-            "A snapshot does not pause the tasks. It shows the files as a power cut would leave them.",
-            "restore stops the tasks of the volume, keeps the present state as a snapshot, and starts them again.",
-        ], examples: [.init("clusterctl volume snapshot create shop_data before-import", "Keep the present state")])
+            "A snapshot does not pause the tasks. It is crash-consistent: it has the files as a power cut would leave them.",
+            "restore stops the tasks of the volume, keeps the current state as a snapshot, and starts them again.",
+        ], examples: [.init("clusterctl volume snapshot create shop_data before-import", "Save the current state")])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
         let (action, reference) = (arguments.positionals[0], arguments.positionals.dropFirst(2).first)

@@ -8,12 +8,12 @@ enum VolumeUpdate: Command {
         path: ["volume", "update"], summary: "Grow a volume of a CSI plugin, or change its availability or its secrets",
         positionals: [.init("VOLUME", "Volume name")],
         options: [
-            .value("size", "SIZE", "Its new size, such as 50G"),
+            .value("size", "SIZE", "New size, such as 50G"),
             .value(
                 "availability", "active|pause|drain",
-                "pause gives it to no further task, and drain also stops its tasks"),
+                "pause keeps new tasks from using the volume, and drain also stops its tasks"),
             .repeated("secret", "KEY=SECRET", "Secret that the plugin gets under this key from now on"),
-        ], notes: ["'clusterctl volume ls --cluster' shows when the plugin has done it."])
+        ], notes: ["'clusterctl volume ls --cluster' shows when the plugin has applied the change."])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
         var spec = CSIVolumeSpec()

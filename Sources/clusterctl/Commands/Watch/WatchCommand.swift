@@ -18,13 +18,13 @@ extension WatchCommand {
     ) -> Syntax {
         Syntax(
             path: ["watch", noun], summary: "Run a command whenever \(what)", positionals: positionals,
-            options: options + [.value("count", "NUMBER", "Exit after this number of answers")],
+            options: options + [.value("count", "NUMBER", "Exit after this number of results")],
             trailing: "COMMAND ARG...",
             notes: [
                 "COMMAND runs once at the beginning and once for each change. It gets JSON on its standard input, in the format of "
                     + "'consul watch', and its index in $CONSUL_INDEX. Several changes while it runs lead to one more run. "
                     + "Without COMMAND the JSON is printed, each time on one line.",
-                "If COMMAND fails, a message is printed and the watch goes on.",
+                "If COMMAND fails, a message is printed and the watch continues.",
             ], examples: examples)
     }
 

@@ -23,7 +23,7 @@ extension DaemonConfiguration {
         },
         Flag(
             name: "dns-addr", value: "IP:PORT|off",
-            help: "Address to answer DNS queries for services and nodes on, over UDP and TCP (default 127.0.0.1:8600)"
+            help: "Address to serve DNS queries for services and nodes on, over UDP and TCP (default 127.0.0.1:8600)"
         ) {
             // Consul's users write -1 or none.
             $0.servesNames = !["off", "none"].contains($1)
@@ -53,7 +53,7 @@ extension DaemonConfiguration {
         },
         Flag(
             name: "dns-ttl", value: "SECONDS",
-            help: "How long clients may keep DNS answers about services and nodes (default 0)"
+            help: "How long clients may cache DNS responses about services and nodes (default 0)"
         ) {
             guard let seconds = UInt32($1), seconds <= Limits.timeToLive else {
                 throw ConfigurationError(
@@ -63,12 +63,12 @@ extension DaemonConfiguration {
         },
         Flag(
             name: "dns-only-passing", value: "on|off",
-            help: "Also leave out instances in the state warning from DNS answers (default off)"
+            help: "Also omit instances in the warning state from DNS responses (default off)"
         ) { $0.names.onlyPassing = try isOn($1, "dns-only-passing") },
         Flag(
             name: "dns-upstream", value: "IP[:PORT]|off",
             help:
-                "DNS server to ask for names outside of the domain. May be repeated. Use off to refuse such queries (default: the servers in /etc/resolv.conf)"
+                "Upstream DNS server for names outside of the domain. May be repeated. Use off to refuse such queries (default: the servers in /etc/resolv.conf)"
         ) {
             guard $1 != "off" else {
                 $0.names.upstreams = .none
@@ -84,7 +84,7 @@ extension DaemonConfiguration {
         Flag(
             name: "enable-script-checks", value: "on|off",
             help:
-                "Let health checks that are registered through the Consul HTTP API run programs on this host and in its containers. Whoever may register a check becomes root here (default off)"
+                "Let health checks that are registered through the Consul HTTP API run programs on this host and in its containers. Anyone who can register a check becomes root here (default off)"
         ) { $0.allowsScriptChecks = try isOn($1, "enable-script-checks") },
     ]
 

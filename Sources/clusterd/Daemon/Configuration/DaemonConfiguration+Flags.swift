@@ -39,7 +39,7 @@ extension DaemonConfiguration {
         Flag(
             name: "docker-socket", value: "PATH|off",
             help:
-                "Also serve the API where Docker's clients look by default, unless another engine answers there. The systemd unit sets /run/docker.sock (default off)"
+                "Also serve the API on Docker's default socket, unless another engine listens there. The systemd unit sets /run/docker.sock (default off)"
         ) {
             $0.dockerSocket = $1 == "off" ? nil : try absolute($1, "docker-socket")
         },
@@ -74,7 +74,7 @@ extension DaemonConfiguration {
         Flag(
             name: "generic-resource", value: "KIND=VALUE",
             help:
-                "What this node has for containers besides processors and memory: a number, gpu=2, or one by its name, gpu=GPU-1. May be repeated"
+                "Resource that this node offers besides CPUs and memory: a count, gpu=2, or a named device, gpu=GPU-1. May be repeated"
         ) {
             $0.genericResources.append(try genericResource($1))
         },
@@ -114,7 +114,7 @@ extension DaemonConfiguration {
         Flag(
             name: "system-memory", value: "SIZE",
             help:
-                "Memory that all containers together leave to the system and the daemon, or 0 (default 5 %, from 384M to 2G)"
+                "Memory reserved for the system and the daemon, or 0 (default 5 %, from 384M to 2G)"
         ) {
             guard let bytes = $1 == "0" ? 0 : Quantity.bytes($1) else {
                 throw ConfigurationError("--system-memory must be a size such as 512M, not '\($1)'")
@@ -157,7 +157,7 @@ extension DaemonConfiguration {
         Flag(
             name: "lease-reads", value: "on|off",
             help:
-                "Let the leader answer reads without asking the other managers while its lease is valid. Use off where clocks run at different speeds, as on VMs that are paused (default on)"
+                "Let the leader serve reads without contacting the other managers while its lease is valid. Use off where clocks run at different speeds, as on VMs that are paused (default on)"
         ) {
             $0.readsByLease = try isOn($1, "lease-reads")
         },
@@ -170,14 +170,14 @@ extension DaemonConfiguration {
         Flag(
             name: "share-images", value: "on|off",
             help:
-                "Get images that services need from other nodes or from their registry, and send others those of this node. Use the same on all nodes (default on)"
+                "Get images that services need from other nodes or from their registry, and share this node's images with other nodes. Use the same on all nodes (default on)"
         ) {
             $0.sharesImages = try isOn($1, "share-images")
         },
         Flag(
             name: "shared-path", value: "DIR",
             help:
-                "Directory whose content is the same on all nodes. Folders below it keep no task on this node, and are not backed up. May be repeated"
+                "Directory whose content is the same on all nodes. Bind mounts below it do not tie a task to this node, and are not backed up. May be repeated"
         ) {
             $0.sharedPaths.append(FolderPath.normalized(try absolute($1, "shared-path")))
         },

@@ -38,8 +38,9 @@ extension DaemonConfiguration {
                 .entries(rows.map { .init($0.0, $0.1) }, headings: ("Flag", "Description")),
                 .section("Configuration file"),
                 .paragraph(
-                    "The file named by '--config' has one setting a line. A setting has the name of its flag, without the "
-                        + "dashes. Text after '#' is a comment. Flags that take no value are accepted on the command line only."
+                    "The file named by '--config' has one setting per line. "
+                        + "A setting has the name of its flag, without the dashes. Text after '#' is a comment. "
+                        + "Flags that take no value are accepted on the command line only."
                 ),
                 .code("name = web-1\nadvertise-addr = 192.0.2.1\nlog-level = warning"),
                 .paragraph("The installed systemd unit reads '/etc/martlet/clusterd.conf'."),
@@ -53,7 +54,7 @@ extension DaemonConfiguration {
                 .entries(
                     [
                         .init("0", "The daemon was stopped by a signal."),
-                        .init("1", "The daemon could not start, or could not go on."),
+                        .init("1", "The daemon could not start, or could not continue."),
                         .init("64", "A flag or the configuration file is wrong."),
                     ], headings: ("Status", "Meaning")),
                 .section("See also"), .paragraph("'clusterctl(1)'"),

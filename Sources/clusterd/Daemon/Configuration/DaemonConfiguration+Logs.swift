@@ -6,14 +6,14 @@ extension DaemonConfiguration {
     static let logFlags: [Flag] = [
         Flag(
             name: "log-days", value: "N",
-            help: "Days for which the output of tasks and the requests to routes are kept, or 0 (default 14)"
+            help: "Days to retain task logs and the access logs of routes, or 0 (default 14)"
         ) {
             guard let days = Int($1), (0...3_650).contains(days) else {
                 throw ConfigurationError("--log-days must be a number from 0 to 3650, not '\($1)'")
             }
             $0.logRetention.days = days
         },
-        Flag(name: "log-size", value: "SIZE", help: "Room on the disk for these logs (default 5 %, at most 5 GB)") {
+        Flag(name: "log-size", value: "SIZE", help: "Disk space for these logs (default 5 %, at most 5 GB)") {
             guard let bytes = Quantity.bytes($1), bytes >= 1 << 20 else {
                 throw ConfigurationError("--log-size must be a size of at least 1M, such as 20G, not '\($1)'")
             }

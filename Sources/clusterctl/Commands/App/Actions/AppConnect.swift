@@ -8,12 +8,12 @@ enum AppConnect: Command {
         .init("PROVIDER", "The stack with the database"), .init("STACK", "The stack that uses it"),
     ]
     static let syntax = Syntax(
-        path: ["app", "connect"], summary: "Give a stack a database of another stack, and its address as a secret",
+        path: ["app", "connect"], summary: "Connect a stack to a database in another stack, with the URL as a secret",
         positionals: positionals,
         options: ClientStack.options + [.flag("yes", short: "y", "Replace variables of the same name without asking")],
         notes: [
-            "The services join the provider's network. The connection stays through deployments and pushes, and may precede the first one.",
-            "The command can be repeated. It keeps a database that exists.",
+            "The services join the provider's network. The connection persists across deployments and pushes, and may be made before the first deployment.",
+            "The command can be repeated. It keeps an existing database.",
         ], examples: [.init("clusterctl app connect postgres shop", "Give the stack shop a DATABASE_URL")])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {

@@ -6,13 +6,13 @@ import Stacks
 /// Removes the connections of a stack to a provider.
 enum AppDisconnect: Command {
     static let syntax = Syntax(
-        path: ["app", "disconnect"], summary: "Take a database away from a stack, and keep its data",
+        path: ["app", "disconnect"], summary: "Disconnect a stack from a database, and keep its data",
         positionals: AppConnect.positionals,
         options: [
             .value("variable", "NAME", "Only the connection with this variable (default all)"),
             .flag("keep-login", "Leave the database's user enabled, for other stacks that share it"),
-            .flag("yes", short: "y", "Do not ask"),
-        ], notes: ["The services lose the variables and the network. 'clusterctl app connect' gives them back."])
+            .flag("yes", short: "y", "Do not ask for confirmation"),
+        ], notes: ["The services lose the variables and the network. 'clusterctl app connect' restores them."])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
         let stack = arguments.positionals[0]

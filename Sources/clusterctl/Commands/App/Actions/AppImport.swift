@@ -7,15 +7,16 @@ import Stacks
 /// Copies a stack's data into a provider, and connects the stack to it.
 enum AppImport: Command {
     static let syntax = Syntax(
-        path: ["app", "import"], summary: "Move the database of a stack into another stack, also of a newer version",
+        path: ["app", "import"],
+        summary: "Move the database of a stack into another stack, which may run a newer version",
         positionals: AppConnect.positionals,
         options: [
             .value("from", "NAME", "A service of STACK, or the provider that STACK is connected to"),
-            .value("from-file", "FILE", "A file with the address of the source, or - for standard input"),
+            .value("from-file", "FILE", "A file with the URL of the source database, or - for standard input"),
         ] + ClientStack.options + [
-            .flag("replace", "Delete what the database in PROVIDER has already"),
+            .flag("replace", "Delete the existing data of the database in PROVIDER"),
             .flag("plan", "Only check the source, and estimate how long STACK will be stopped"),
-            .flag("yes", short: "y", "Do not ask"),
+            .flag("yes", short: "y", "Do not ask for confirmation"),
         ],
         notes: [
             "It stops the services of STACK, copies and compares the data, connects STACK, and starts it again. The source keeps its data.",

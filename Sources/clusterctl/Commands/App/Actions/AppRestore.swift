@@ -9,15 +9,21 @@ import Stacks
 enum AppRestore: Command {
     static let syntax = Syntax(
         path: ["app", "restore"], summary: "Restore a database from its archive into a new stack",
-        positionals: [.init("STACK", "The stack whose archive is read. It keeps running, or may be down")],
+        positionals: [.init("STACK", "The stack whose archive is read. It can be running or down")],
         options: [
             .value("as", "STACK", "Name of the new stack"),
-            .value("time", "WHEN", "Restore up to a time, such as 10m (ago) or 2026-11-23T18:00:05Z (default the end)"),
+            .value(
+                "time", "WHEN",
+                "Restore up to a time, such as 10m (ago) or 2026-11-23T18:00:05Z (default the end of the archive)"),
             .repeated("set", "NAME=VALUE", "Variable that differs from that of STACK"),
             .value("timeout", "DURATION", "How long to wait (default 1h)"),
-            .flag("yes", short: "y", "Allow the ports and the access to nodes that the template asks for"),
+            .flag("yes", short: "y", "Allow the ports and the access to nodes that the template requires"),
         ], notes: ["No application uses the new stack until you run 'clusterctl app switch'."],
-        examples: [.init("clusterctl app restore postgres --as restored --time 10m", "The data of ten minutes ago")])
+        examples: [
+            .init(
+                "clusterctl app restore postgres --as restored --time 10m", "Restore the data as it was ten minutes ago"
+            )
+        ])
 
     /// Begins the names of the variables that describe the source.
     private static let prefix = "RESTORE_"

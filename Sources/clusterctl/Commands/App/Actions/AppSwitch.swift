@@ -9,11 +9,11 @@ enum AppSwitch: Command {
     static let syntax = Syntax(
         path: ["app", "switch"], summary: "Switch connected stacks to another database, such as a restored one",
         positionals: [
-            .init("FROM", "The stack with the current database"), .init("TO", "The stack with the new one"),
+            .init("FROM", "The stack with the current database"), .init("TO", "The stack with the new database"),
             .init("STACK", "The stacks to switch (default all deployed ones that are connected)", .any),
-        ], options: [.flag("yes", short: "y", "Do not ask")],
+        ], options: [.flag("yes", short: "y", "Do not ask for confirmation")],
         notes: [
-            "FROM refuses the stacks before any of them gets the new address, so they never write to both. It copies no data.",
+            "FROM locks the stacks out before any of them gets the new address, so they never write to both. No data is copied.",
             "If the command is interrupted, repeat it. To go back, swap FROM and TO.",
         ], examples: [.init("clusterctl app switch postgres restored", "Switch all applications")])
 

@@ -8,7 +8,7 @@ import Stacks
 /// The connections of a stack to providers. It need not be deployed yet.
 struct ClientStack {
     static let variableOption = Syntax.Option.value(
-        "variable", "NAME", "The variable with the address (default \(defaultVariable))")
+        "variable", "NAME", "Variable for the database URL (default \(defaultVariable))")
     /// The options that describe a new connection.
     static let options: [Syntax.Option] = [
         .value("database", "NAME", "Name of the database and its user (default STACK)"), variableOption,

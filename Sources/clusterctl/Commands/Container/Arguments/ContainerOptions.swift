@@ -5,10 +5,10 @@ enum ContainerOptions {
     private static let general: [Syntax.Option] = [
         .value("name", "NAME", "Container name"),
         .flag("interactive", short: "i", "Keep standard input open"),
-        .flag("tty", short: "t", "Give the container a terminal"),
+        .flag("tty", short: "t", "Allocate a terminal (TTY)"),
         .repeated("attach", short: "a", "STREAM", "Attach only these streams: stdin, stdout or stderr"),
         .value("detach-keys", "KEYS", "Keys that detach from the terminal (default ctrl-p,ctrl-q)"),
-        .repeated("env", short: "e", "KEY[=VALUE]", "Environment variable. Without VALUE it has the one of this shell"),
+        .repeated("env", short: "e", "KEY[=VALUE]", "Environment variable. Without VALUE it is taken from this shell"),
         .repeated("env-file", "FILE", "Read environment variables from a file"),
         .value("workdir", short: "w", "PATH", "Working directory in the container"),
         .value("user", short: "u", "USER[:GROUP]", "User to run as, by name or ID"),
@@ -37,7 +37,7 @@ enum ContainerOptions {
     private static let networks: [Syntax.Option] = [
         .repeated(
             "network", "NETWORK", "Network: NAME, bridge, host, none, container:NAME or name=NAME,alias=ALIAS,ip=IP"),
-        .repeated("network-alias", "NAME", "Further name on the network"),
+        .repeated("network-alias", "NAME", "Alias on the network"),
         .value("ip", "IP", "IPv4 address on the network"),
         .value("ip6", "IP", "IPv6 address on the network"),
         .repeated("link-local-ip", "IP", "Link-local address on the network"),
@@ -56,7 +56,7 @@ enum ContainerOptions {
     static let limits: [Syntax.Option] = [
         .value("memory", short: "m", "BYTES", "Memory limit, such as 512M"),
         .value("memory-swap", "BYTES", "Limit of memory and swap together, -1 for unlimited swap"),
-        .value("memory-reservation", "BYTES", "Memory to keep when the host runs short"),
+        .value("memory-reservation", "BYTES", "Memory reservation, a soft limit for when the host is low on memory"),
         .value("cpus", "CPUS", "CPU limit, such as 0.5"),
         .value("cpu-shares", short: "c", "N", "Relative CPU weight (default 1024)"),
         .value("cpu-period", "MICROSECONDS", "Period of the CPU quota"),
@@ -69,24 +69,24 @@ enum ContainerOptions {
 
     private static let isolation: [Syntax.Option] = [
         .value("memory-swappiness", "N", "Tendency to swap, 0 to 100"),
-        .flag("oom-kill-disable", "Do not kill processes that need more memory than the limit"),
-        .value("oom-score-adj", "N", "How soon the host kills the container when memory runs short, -1000 to 1000"),
-        .repeated("device-read-bps", "DEVICE:BYTES", "Limit of bytes read from a device each second"),
-        .repeated("device-write-bps", "DEVICE:BYTES", "Limit of bytes written to a device each second"),
-        .repeated("device-read-iops", "DEVICE:N", "Limit of reads from a device each second"),
-        .repeated("device-write-iops", "DEVICE:N", "Limit of writes to a device each second"),
+        .flag("oom-kill-disable", "Disable the OOM killer for the container"),
+        .value("oom-score-adj", "N", "OOM score adjustment, -1000 to 1000"),
+        .repeated("device-read-bps", "DEVICE:BYTES", "Limit the read rate of a device, in bytes per second"),
+        .repeated("device-write-bps", "DEVICE:BYTES", "Limit the write rate of a device, in bytes per second"),
+        .repeated("device-read-iops", "DEVICE:N", "Limit the read rate of a device, in operations per second"),
+        .repeated("device-write-iops", "DEVICE:N", "Limit the write rate of a device, in operations per second"),
         .repeated("ulimit", "NAME=SOFT[:HARD]", "Resource limit of processes, such as nofile=1024:4096"),
         .value("shm-size", "BYTES", "Size of /dev/shm (default 64M)"),
         .repeated("sysctl", "KEY=VALUE", "Kernel parameter of the container's namespaces"),
         .repeated("cap-add", "NAME", "Linux capability to add"),
         .repeated("cap-drop", "NAME", "Linux capability to drop"),
-        .flag("privileged", "Give the container all rights on the host"),
+        .flag("privileged", "Give the container full privileges on the host"),
         .repeated("security-opt", "OPTION", "Security option, such as no-new-privileges or seccomp=FILE"),
         .repeated(
             "device", "HOST[:CONTAINER[:rwm]]", "Device of the host to add, or one by its CDI name: nvidia.com/gpu=0"),
         .repeated("gpus", "GPUS", "GPUs to add: a number, all, or device=ID,ID"),
         .repeated("device-cgroup-rule", "RULE", "Rule for devices, such as 'c 42:* rmw'"),
-        .flag("init", "Run a small init process that reaps processes and passes signals on"),
+        .flag("init", "Run a small init process that reaps processes and forwards signals"),
         .value("ipc", "MODE", "IPC namespace: private, shareable, host or container:NAME"),
         .value("pid", "MODE", "PID namespace: host or container:NAME"),
         .value("uts", "MODE", "UTS namespace: host"),
@@ -98,7 +98,7 @@ enum ContainerOptions {
 
     private static let life: [Syntax.Option] =
         [
-            .flag("rm", "Remove the container when it ends"),
+            .flag("rm", "Remove the container when it exits"),
             .value("restart", "POLICY", "Restart policy: no, on-failure[:N], always or unless-stopped (default no)"),
             .value("stop-signal", "SIGNAL", "Signal that stops the container (default SIGTERM)"),
             .value("stop-timeout", "SECONDS", "Time between the stop signal and SIGKILL (default 10)"),

@@ -5,10 +5,10 @@ enum StackExec: Command {
     static let syntax = Syntax(
         path: ["stack", "exec"], summary: "Run a command in a running task of a stack's service",
         positionals: StackRun.syntax.positionals,
-        options: [.flag("no-tty", short: "T", "Do not give the command a terminal")] + ContainerExec.syntax.options,
+        options: [.flag("no-tty", short: "T", "Do not allocate a terminal (TTY)")] + ContainerExec.syntax.options,
         trailing: "COMMAND ARG...", passesOn: true,
         notes: [
-            "The command reads standard input, and gets a terminal if this command has one. Its exit status is passed on."
+            "The command reads standard input, and gets a terminal if this command has one. Its exit status is returned."
         ],
         examples: [.init("clusterctl stack exec shop web sh", "Open a shell in the service web of the stack shop")])
     static let endsAsProgram = true

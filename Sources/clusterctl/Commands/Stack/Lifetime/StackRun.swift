@@ -13,17 +13,17 @@ enum StackRun: Command {
     static let syntax = Syntax(
         path: ["stack", "run"],
         summary: "Run a one-time command with the image, settings, secrets and volumes of a service",
-        positionals: [.init("STACK", "Name of the stack"), .init("SERVICE", "Service as the files name it")],
+        positionals: [.init("STACK", "Name of the stack"), .init("SERVICE", "Service name in the Compose files")],
         options: [
-            .flag("no-tty", short: "T", "Do not give the command a terminal"),
+            .flag("no-tty", short: "T", "Do not allocate a terminal (TTY)"),
             .repeated(
-                "env", short: "e", "KEY[=VALUE]", "Environment variable. Without VALUE it has the one of this shell"),
-            .value("entrypoint", "PROGRAM", "Program to run in place of the image's entry point"),
+                "env", short: "e", "KEY[=VALUE]", "Environment variable. Without VALUE it is taken from this shell"),
+            .value("entrypoint", "PROGRAM", "Program to run instead of the image's entry point"),
             .value("user", short: "u", "USER[:GROUP]", "User to run as, by name or ID"),
             .value("workdir", short: "w", "PATH", "Working directory in the container"),
             .value("timeout", "DURATION", "How long to wait for a node to prepare the container (default 5m)"),
-            .flag("build", "Build the image of a service that is not deployed, although it exists"),
-            .flag("rm", "Accepted for users of Compose: the container is always removed"),
+            .flag("build", "Build the image of a service that is not deployed, even if the image exists"),
+            .flag("rm", "Accepted for compatibility with Compose: the container is always removed"),
             ProjectFiles.option,
         ] + StackFileArguments.options, trailing: "COMMAND ARG...", passesOn: true,
         notes: [

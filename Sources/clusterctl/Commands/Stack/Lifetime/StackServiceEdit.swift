@@ -6,7 +6,7 @@ import Stacks
 /// Changes one setting of several services of a stack, outside of releases.
 enum StackServiceEdit {
     static let positionals: [Syntax.Positional] = [
-        StackFileArguments.optionalName, .init("SERVICE", "Service as the files name it (default all)", .any),
+        StackFileArguments.optionalName, .init("SERVICE", "Service name in the Compose files (default all)", .any),
     ]
 
     /// - Parameters:

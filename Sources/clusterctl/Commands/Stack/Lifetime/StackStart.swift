@@ -7,7 +7,7 @@ enum StackStart: Command {
     static let syntax = Syntax(
         path: ["stack", "start"], summary: "Start the stopped or sleeping services of a stack",
         positionals: StackServiceEdit.positionals,
-        options: [.flag("yes", short: "y", "Do not ask after a rollback with data that has failed")]
+        options: [.flag("yes", short: "y", "Do not ask after a failed rollback with data")]
             + ConvergenceWait.options,
         notes: [
             "Stopped services start at once, with the number of replicas that they had. Finished jobs do not run again."

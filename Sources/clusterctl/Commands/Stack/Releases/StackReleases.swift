@@ -11,7 +11,7 @@ enum StackReleases: Command {
         positionals: [StackFileArguments.optionalName],
         notes: [
             "The last ten releases are kept, with their images, secrets and configs, and always the last one that worked.",
-            "With --format json, the output also has the digests of the images and the whole reason of a failure.",
+            "With --format json, the output also has the digests of the images and the full reason for a failure.",
         ])
 
     static func run(_ given: Arguments, in session: Session) async throws {

@@ -8,25 +8,26 @@ import Stacks
 /// Returns a stack to an earlier release.
 enum StackRollback: Command {
     static let syntax = Syntax(
-        path: ["stack", "rollback"], summary: "Return a stack to an earlier release",
+        path: ["stack", "rollback"], summary: "Roll a stack back to an earlier release",
         positionals: [StackFileArguments.optionalName],
         options: [
-            .value("to", "N", "Release to return to (default the last one that worked before the newest)"),
+            .value("to", "N", "Release to roll back to (default the last one that worked before the newest)"),
             .flag("plan", "Show what would change, without changing anything"),
-            .flag("with-data", "Also return the data to the moment before the release that is undone"),
+            .flag("with-data", "Also restore the data to its state before the release that is undone"),
             .flag("partial", "With --with-data: leave data that was not saved as it is, instead of refusing"),
-            .flag("yes", short: "y", "Do not ask"),
+            .flag("yes", short: "y", "Do not ask for confirmation"),
         ] + ConvergenceWait.options,
         notes: [
             "A rollback is a new release with the settings, images, secrets and configs of the earlier one. Services that later "
                 + "releases have added are removed.",
             "Routes keep their logins and other protections.",
             "One-time services such as migrations get their earlier settings, and do not run. Without --with-data, no data is restored.",
-            "--with-data stops the stack, and keeps its present data aside. A release that changes an image or runs a one-time service "
-                + "takes snapshots of volumes with the driver martlet. Other volumes and folders are saved if the files have x-martlet.save_data.",
+            "--with-data stops the stack, and sets its current data aside. "
+                + "A release that changes an image or runs a one-time service takes snapshots of volumes with the "
+                + "driver martlet. Other volumes and directories are saved if the files have x-martlet.save_data.",
         ],
         examples: [
-            .init("clusterctl stack rollback shop --to 3 --plan", "Show what a return to release 3 would change"),
+            .init("clusterctl stack rollback shop --to 3 --plan", "Show what a rollback to release 3 would change"),
             .init("clusterctl stack rollback shop --with-data", "Undo the last release and its migration"),
         ])
 

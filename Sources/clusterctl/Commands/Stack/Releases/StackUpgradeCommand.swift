@@ -8,16 +8,16 @@ import Stacks
 /// Gives a stack the newer builds of its images.
 enum StackUpgradeCommand: Command {
     static let syntax = Syntax(
-        path: ["stack", "upgrade"], summary: "Take the newer builds of a stack's images, without its files",
+        path: ["stack", "upgrade"], summary: "Deploy the latest builds of a stack's images, without its Compose files",
         positionals: [StackFileArguments.optionalName],
         options: [
             .flag("plan", "Show the newer builds, without changing anything"),
-            .flag("yes", short: "y", "Go on if the data cannot be saved first"),
+            .flag("yes", short: "y", "Continue if the data cannot be saved first"),
         ] + ConvergenceWait.options,
         notes: [
             "Each service keeps its tag, such as latest or 17, and all other settings.",
-            "The data is saved first. If the release fails, the stack returns to its former images.",
-            "'clusterctl stack rollback --with-data' also returns the data.",
+            "The data is saved first. If the release fails, the stack rolls back to its previous images.",
+            "'clusterctl stack rollback --with-data' also restores the data.",
         ],
         examples: [.init("clusterctl stack upgrade wiki", "Update the images of a stack")])
 

@@ -14,7 +14,7 @@ enum StackApprove: Command {
             .init("STACK", "Name of a stack that has --preview-data copy"),
             .init(
                 "COMMIT",
-                "The commit that you have read, at least \(leastDigits) digits (default list those that wait)",
+                "The commit that you have reviewed, at least \(leastDigits) digits (default list the commits that wait for approval)",
                 .optional),
         ],
         notes: ["Each further commit of the pull request needs another approval."])

@@ -10,11 +10,11 @@ import Stacks
 enum StackConfigure: Command {
     /// The options that change a repository which the stack follows already, or from this command on.
     private static let upstreamOptions: [Syntax.Option] = [
-        .value("interval", "DURATION", "Time between two looks at a followed repository (default 1m)"),
+        .value("interval", "DURATION", "Polling interval for a followed repository (default 1m)"),
         .value("tags", "PATTERN", "Follow the highest tag that matches, such as v*, instead of the branch; or off"),
         .value(
             "known-hosts", "FILE",
-            "The keys of an ssh server, from 'ssh-keyscan' (default the key of the first contact)"),
+            "Host keys of an ssh server, from 'ssh-keyscan' (default the key seen on the first connection)"),
         .value(
             "api", "URL",
             "The API of the git host, for pull requests: https://HOST/api/v1 (Gitea), /api/v3 (GitHub), /api/v4 (GitLab); or off"
@@ -25,13 +25,13 @@ enum StackConfigure: Command {
     private static let previewOptions: [Syntax.Option] = [
         .value(
             "previews", "DURATION",
-            "Deploy other branches as previews, which stay this long after their last push; or off"),
+            "Deploy other branches as previews, which expire this long after their last push; or off"),
         .value("preview-data", "MODE", "The volumes of new previews: empty (default), or copy of the stack's data"),
         .repeated(
             "preview-share", "NAME",
             "Variable or external secret of the stack that previews with its data get, such as the password of its database"
         ),
-        .repeated("preview-share-rm", "NAME", "Variable or secret that they no longer get"),
+        .repeated("preview-share-rm", "NAME", "Variable or secret that previews no longer get"),
         .value("preview-allow", "RANGES", "The only addresses that may visit previews, separated by commas; or off"),
         .value("preview-auth", "SECRET", "Secret with the users who may visit previews, from 'htpasswd -nB'; or off"),
         .value("preview-sleep", "DURATION", "Time without requests after which previews sleep; or off"),
@@ -47,13 +47,13 @@ enum StackConfigure: Command {
         positionals: [
             .init(
                 "STACK",
-                "Name of the stack, which need not exist yet (default that of the Compose file in this folder)",
+                "Name of the stack, which need not exist yet (default from the Compose file in the current directory)",
                 .optional)
         ],
         options: [
             .value(
                 "branch", "NAME",
-                "Branch that deploys the stack (default that of the last push, at first main or master)"),
+                "Branch that deploys the stack (default the last pushed branch, initially main or master)"),
             .repeated("label", short: "l", "KEY=VALUE", "Label for all objects of the stack, such as that of a team"),
             .repeated("label-rm", "KEY", "Label to remove"),
             .value(
@@ -65,19 +65,20 @@ enum StackConfigure: Command {
             .repeated(
                 "network", "NAME",
                 "Let the stack's deployers attach its services to this network, such as that of another stack"),
-            .repeated("network-rm", "NAME", "Revoke that permission. Services that are attached stay so"),
-            .value("folder", "PATH", "Folder of the repository that has the project, or . for its top"),
+            .repeated("network-rm", "NAME", "Revoke that permission. Attached services remain attached"),
+            .value("folder", "PATH", "Directory of the project in the repository, or . for the root"),
             .repeated(
                 "login", "[USER@]SERVER",
-                "Login at a registry or git host: yours from 'clusterctl login', or USER with the password on standard input"
+                "Login for a registry or git host: yours from 'clusterctl login', or USER with the password on standard input"
             ),
             .repeated("login-rm", "SERVER", "Login to remove"),
             .value("follow", "URL", "Deploy the branch of this repository whenever it changes; or off"),
             .value(
                 "token-file", "FILE",
-                "With --follow: the access token whose rights the deployments have, or - for standard input"),
+                "With --follow: the access token whose permissions the deployments use, or - for standard input"),
             .value(
-                "image-webhook", "new|off", "Make a secret address with which a registry starts a look for newer images"
+                "image-webhook", "new|off",
+                "Create a secret webhook URL with which a registry triggers a check for newer images"
             ),
         ] + upstreamOptions + previewOptions,
         examples: [

@@ -9,15 +9,15 @@ import Stacks
 enum StackEdit: Command {
     static let syntax = Syntax(
         path: ["stack", "edit"],
-        summary: "Change a stack by a Compose override file, which survives deployments and upgrades",
+        summary: "Change a stack with a Compose override file, which survives deployments and upgrades",
         positionals: [StackFileArguments.optionalName],
         options: [
             .value(
                 "file", short: "f", "FILE",
-                "Replace the override file by this one, or - for standard input (default open $EDITOR)"),
+                "Replace the override file with this file, or - for standard input (default open $EDITOR)"),
             .flag("print", "Print the override file"),
-            .value("service", "NAME", "The service for --image, --label and --unset, as the files name it"),
-            .value("image", "IMAGE", "Set the service's image, until the source brings another"),
+            .value("service", "NAME", "The service for --image, --label and --unset, as named in the Compose files"),
+            .value("image", "IMAGE", "Set the service's image, until the stack's source changes it"),
             .repeated("label", "KEY=VALUE", "Set a label of the service"),
             .repeated(
                 "unset", "SETTING", "Remove a value that a command has set, as 'clusterctl stack settings' names it"),
@@ -26,11 +26,11 @@ enum StackEdit: Command {
         notes: [
             "The override is merged over the files, the commit or the template. The change is a release, which is rolled back if it fails.",
             "Values from --service, 'stack env set --service' and the dashboard take precedence over the file, and stay when it is replaced. An empty file clears them too.",
-            "It cannot read files. Its variables are those of 'clusterctl stack env'.",
+            "The override cannot read files. Its variables are those of 'clusterctl stack env'.",
         ],
         examples: [
             .init("clusterctl stack edit wiki", "Edit the override, see the plan, and deploy it"),
-            .init("clusterctl stack edit wiki --file mail.yaml", "Replace it by a file"),
+            .init("clusterctl stack edit wiki --file mail.yaml", "Replace the override with a file"),
         ])
 
     static func run(_ given: Arguments, in session: Session) async throws {

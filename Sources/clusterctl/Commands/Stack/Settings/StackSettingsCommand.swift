@@ -11,7 +11,7 @@ enum StackSettingsCommand: Command {
         positionals: [StackFileArguments.optionalName],
         notes: [
             "A setting comes from the override file, a command or the dashboard, a variable, a manual change, an automatic image update or scaling.",
-            "The next deployment of the files sets a manual change back. The other settings stay.",
+            "The next deployment of the files reverts a manual change. The other settings persist.",
             "Values of secrets are not shown.",
         ],
         examples: [.init("clusterctl stack settings wiki", "Find out why wiki differs from its files")])
