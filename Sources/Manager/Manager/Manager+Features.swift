@@ -28,7 +28,7 @@ extension Manager {
             BackupFeature(
                 term, storage: equipment.backupStorage, drillNodes: equipment.drillNodes,
                 registries: equipment.registries),
-            ReleaseFeature(term, registries: equipment.registries, announce: monitoring.announce),
+            ReleaseFeature(term, registries: equipment.registries, announce: monitoring.announceNewerImages),
             monitoring,
         ]
     }

@@ -6,7 +6,7 @@ import Platform
 import Proxy
 import Store
 
-/// Alerts, the timeline, metrics, and the search in the logs and figures that nodes keep.
+/// Alerts, the state of routes, the timeline, metrics, and the search in the logs and figures that nodes keep.
 package struct MonitoringFeature: LeaderFeature {
     /// Nil without a term.
     var alerts: AlertLoop?
@@ -49,13 +49,17 @@ package struct MonitoringFeature: LeaderFeature {
         }
     }
 
-    /// Sends news at once, and returns whether all its receivers have got it.
-    package func announce(_ news: Alert) async -> Bool { await alerts?.announce(news) ?? false }
+    /// Sends a summary of newer images at once, and returns whether all its receivers have accepted it.
+    package func announceNewerImages(_ summary: String) async -> Bool {
+        let advice = ("List those of a stack", "clusterctl stack outdated STACK")
+        return await alerts?.announce(Alert(.newerImages, about: .cluster, reason: summary, advice: advice)) ?? false
+    }
 
     package func register(in leader: inout LeaderRoutes) {
         MetricsRoutes.register(in: &leader)
         UsageHistoryRoute.register(in: &leader)
         KeptLogRoutes.register(in: &leader)
+        RouteListRoute.register(in: &leader)
         AlertRoutes.register(in: &leader)
         AlertLimitRoutes.register(in: &leader)
         TimelineRoutes.register(in: &leader)

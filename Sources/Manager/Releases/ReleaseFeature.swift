@@ -17,7 +17,7 @@ package struct ReleaseFeature: LeaderFeature {
 
     /// - Parameter announce: sends the summary of newer images, and returns whether the receivers have got it.
     package init(
-        _ term: LeaderTerm?, registries: RegistryQuestions?, announce: @escaping @Sendable (Alert) async -> Bool
+        _ term: LeaderTerm?, registries: RegistryQuestions?, announce: @escaping @Sendable (String) async -> Bool
     ) {
         guard let term else { return }
         let releases = ReleaseLoop(api: term.api, clock: term.clock, logs: RolloutLogs())

@@ -107,6 +107,6 @@ extension Transaction {
         case .failed: result = "has failed: \(outcome.reason ?? "")"
         case .cancelled: return
         }
-        try announce(.drill, of: drill.stack, key: drill.id, "the drill of \(drill.stack) \(result)")
+        try announce(.drills, of: drill.stack, key: drill.id, "the drill of \(drill.stack) \(result)")
     }
 }

@@ -2,20 +2,15 @@ import Access
 package import Dispatcher
 import HTTP
 import Model
-import Planning
+package import Planning
 import Platform
 import Store
 
-/// `/cluster/routes` and `/cluster/proxy`: the routes of services, and the settings of the proxy that serves them.
+/// `/cluster/proxy` and `/cluster/routes/logs`: the settings of the reverse proxy, and its access log.
 struct ProxyRoutes: Sendable {
     let api: ClusterAPI
 
     static func register(in leader: inout LeaderRoutes) {
-        leader.get("/cluster/routes", .read(.service, .byLabels)) { api, request in
-            let view = try api.view(for: request)
-            let overview = RouteOverview(status: try await api.reportedProxyStatus(), view: view, now: api.now())
-            return try .json(overview.listing(of: try view.serviceIDs(named: request.query.values(of: "service"))))
-        }
         leader.get("/cluster/routes/logs", .read(.service, .byLabels)) { try await RequestLogs($0, $1).response() }
         leader.get("/cluster/proxy", .read(.cluster, .all)) { api, _ in try .json(try await Self(api: api).detail()) }
         leader.post("/cluster/proxy/authority", .admin(.cluster, .all)) { api, _ in
@@ -85,8 +80,8 @@ extension ClusterAPI {
         return status
     }
 
-    /// The same, after a short wait for the first report of a proxy that is starting.
-    fileprivate func reportedProxyStatus() async throws -> ProxyStatus {
+    /// The state of the proxies, after a short wait for the first report of one that is starting.
+    package func reportedProxyStatus() async throws -> ProxyStatus {
         var status = try await proxyStatus()
         try await clock.poll(every: .milliseconds(20), within: .seconds(2)) {
             status = try await proxyStatus()
@@ -98,7 +93,7 @@ extension ClusterAPI {
 
 extension AccessView {
     /// The IDs of these services; nil without any.
-    func serviceIDs(named references: [String]) throws -> Set<String>? {
+    package func serviceIDs(named references: [String]) throws -> Set<String>? {
         references.isEmpty ? nil : Set(try references.map { try find(Service.self, $0).id })
     }
 }

@@ -20,7 +20,7 @@ public actor ImageWatch {
     private let api: ClusterAPI
     private let registries: RegistryQuestions
     /// Sends the summary, and returns whether the receivers have got it.
-    private let announce: @Sendable (Alert) async -> Bool
+    private let announce: @Sendable (String) async -> Bool
     private let signal = Signal()
     private let lists: TagLists
     private let turns = NameLocks()
@@ -29,7 +29,7 @@ public actor ImageWatch {
     private var requested: Set<String> = []
     private var nextRequest = Duration.zero
 
-    init(api: ClusterAPI, registries: RegistryQuestions, announce: @escaping @Sendable (Alert) async -> Bool) {
+    init(api: ClusterAPI, registries: RegistryQuestions, announce: @escaping @Sendable (String) async -> Bool) {
         self.api = api
         self.registries = registries
         self.announce = announce
@@ -136,14 +136,12 @@ public actor ImageWatch {
         }
     }
 
-    private static func summary(of news: [(service: Service, row: NewerImages)]) -> Alert {
+    private static func summary(of news: [(service: Service, row: NewerImages)]) -> String {
         let lines = news.map { service, row in
             let newer = (row.digest == nil ? [] : ["a new build"]) + row.tags
             return "\(service.name ?? service.id) (\(service.spec.pinnedImage.name)): \(newer.joined(separator: ", "))"
         }
         let count = news.count == 1 ? "1 service has" : "\(news.count) services have"
-        return Alert(
-            .newerImages, about: .cluster, reason: "\(count) newer images. \(lines.sorted().joined(separator: "; "))",
-            advice: ("List those of a stack", "clusterctl stack outdated STACK"))
+        return "\(count) newer images. \(lines.sorted().joined(separator: "; "))"
     }
 }

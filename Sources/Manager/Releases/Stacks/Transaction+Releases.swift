@@ -251,7 +251,7 @@ extension Transaction {
         let facts = [release.reason + (release.author.map { " by \($0)" } ?? ""), commit].compactMap(\.self)
         let result = release.state == .failed ? "has failed: \(release.failure?.lines.first ?? "")" : "is deployed"
         try announce(
-            .release, of: release.stack, key: release.id,
+            .releases, of: release.stack, key: release.id,
             "release \(release.number) of \(release.stack) (\(facts.joined(separator: ", "))) \(result)")
     }
 

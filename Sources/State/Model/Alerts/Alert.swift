@@ -2,43 +2,6 @@ public import Platform
 
 /// A problem that needs a person: one element of `GET /cluster/alerts`.
 public struct Alert: Codable, Sendable, Equatable {
-    /// The kinds that this version raises. `Alert.kind` is text, so that clients can show the kinds of later versions.
-    public enum Kind: String, Sendable, CaseIterable {
-        case quorumAtRisk = "quorum-at-risk"
-        case nodeDown = "node-down"
-        case diskFull = "disk-full"
-        case nodeProblem = "node-problem"
-        case pathBroken = "path-broken"
-        case memoryFull = "memory-full"
-        case cpuFull = "cpu-full"
-        case serviceDegraded = "service-degraded"
-        case serviceRestarting = "service-restarting"
-        case serviceProblem = "service-problem"
-        case outOfMemory = "out-of-memory"
-        case updateFailed = "update-failed"
-        case jobFailed = "job-failed"
-        case imageUnchecked = "image-unchecked"
-        case portTaken = "port-taken"
-        case releaseFailed = "release-failed"
-        case repositoryProblem = "repository-problem"
-        case backupFailed = "backup-failed"
-        case drillFailed = "drill-failed"
-        case copyTooOld = "copy-too-old"
-        case volumeProblem = "volume-problem"
-        case certificateNotRenewed = "certificate-not-renewed"
-        case routeProblem = "route-problem"
-        case routeDown = "route-down"
-        case routeErrors = "route-errors"
-        case logMatch = "log-match"
-        case receiverFailing = "receiver-failing"
-        /// Only sent, after the daily look for newer images.
-        case newerImages = "newer-images"
-        /// Only sent, as news of the end of a release or a drill.
-        case release, drill
-        /// Only sent by `clusterctl alert test`.
-        case test
-    }
-
     /// How urgent an alert is.
     public enum Severity: String, Codable, Sendable, Comparable, CaseIterable {
         case warning
@@ -78,6 +41,7 @@ public struct Alert: Codable, Sendable, Equatable {
 
     /// The same for as long as the problem lasts, and again when it returns.
     public var id: String
+    /// Such as `node-down`. Only the module Monitoring lists the kinds; clients must show those that they do not know.
     public var kind: String
     public var severity: Severity
     public var object: Object
@@ -92,11 +56,11 @@ public struct Alert: Codable, Sendable, Equatable {
 
     /// - Parameter key: tells the alert apart from others about the same object. The default is its kind.
     public init(
-        _ kind: Kind, _ severity: Severity = .warning, about object: Object, key: String? = nil, reason: String,
+        kind: String, _ severity: Severity = .warning, about object: Object, key: String? = nil, reason: String,
         advice: (action: String, command: String)? = nil
     ) {
-        id = Digest.hex(Digest.sha256("\(object.type)\n\(object.id)\n\(key ?? kind.rawValue)").prefix(6))
-        (self.kind, self.severity, self.object) = (kind.rawValue, severity, object)
+        id = Digest.hex(Digest.sha256("\(object.type)\n\(object.id)\n\(key ?? kind)").prefix(6))
+        (self.kind, self.severity, self.object) = (kind, severity, object)
         self.reason = Terminal.harmless(String(reason.unicodeScalars.prefix(Self.reasonLimit)))
         (action, command) = (advice?.action, advice.map { Terminal.harmless($0.command) })
     }

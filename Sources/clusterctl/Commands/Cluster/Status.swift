@@ -136,7 +136,7 @@ enum Status: Command {
         }
         // This node reports some of its warnings to the managers as well.
         let own = nodes.first { $0.id == info.swarm.nodeID && $0.status.state != .down }
-        let reported = (own?.reportedAlerts ?? []).map(\.reason).joined(separator: "\n")
+        let reported = (own?.reportedProblems ?? []).joined(separator: "\n")
         let lines =
             warnings(info).filter { !reported.contains($0) }.map { "Warning: \($0)" }
             + (alerts?.map(line) ?? warnings(withoutAlerts: nodes, services).map { "Warning: \($0)" })
@@ -152,8 +152,9 @@ enum Status: Command {
     /// The alerts that follow from the lists of nodes and services, for managers of versions without alerts.
     private static func warnings(withoutAlerts nodes: [Node], _ services: [Service]) -> [String] {
         let names = nodes.namesByID
-        let alerts = nodes.filter { $0.status.state != .down }.flatMap(\.reportedAlerts) + nodes.oldEntryAlerts
-        return services.flatMap { $0.portWarnings(nodes: names) }.sorted() + alerts.map(\.text).sorted()
+        let problems =
+            nodes.filter { $0.status.state != .down }.flatMap(\.reportedProblems) + nodes.oldEntryWarnings.values
+        return services.flatMap { $0.portWarnings(nodes: names) }.sorted() + problems.sorted()
     }
 
     /// Warnings of this node, as Docker's command shows them.

@@ -16,7 +16,7 @@ actor HostWatch {
         /// The warning that the disk will be full soon, which is no condition.
         var forecast: String?
 
-        /// The conditions come last, where `Node.reportedAlerts` expects them.
+        /// The conditions come last, where `Node.problemWithoutConditions` expects them.
         var messages: [String] { [forecast].compactMap(\.self) + conditions.map(\.message) }
         var hasFullDisk: Bool { forecast != nil || conditions.contains { $0.kind == .diskFull } }
     }

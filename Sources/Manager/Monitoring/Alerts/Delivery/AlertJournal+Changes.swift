@@ -3,6 +3,12 @@ import Model
 import Platform
 
 extension AlertJournal {
+    /// The alerts of these kinds that have begun and not ended.
+    func openAlerts(of kinds: [Alert.Kind]) -> [Alert] {
+        entries.filter { entry in entry.endedAt == nil && kinds.contains { $0.rawValue == entry.alert.kind } }.map(
+            \.alert)
+    }
+
     /// Adds an alert that has begun, unless it is open already. A full journal gives up its oldest end that only failing receivers lack.
     mutating func open(_ alert: Alert, limit: Int) {
         if let index = entries.firstIndex(where: { $0.alert.id == alert.id }) {

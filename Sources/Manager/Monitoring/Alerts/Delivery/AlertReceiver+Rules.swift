@@ -1,4 +1,5 @@
 import Compose
+import ControlAPI
 import Curl
 import Model
 import Planning
@@ -11,6 +12,17 @@ extension AlertReceiver {
         static let recipients = 20
         static let stacks = 100
     }
+
+    /// Whether it gets this alert or news. No receiver is notified of its own failure.
+    func wants(_ alert: Alert) -> Bool {
+        guard covers(alert) else { return false }
+        if let topic = alert.news { return news?.contains(topic) == true }
+        return alert.severity >= severity ?? .warning
+            && alert.id != Alert(.receiverFailing, about: .cluster, key: Self.failureKey(of: name), reason: "").id
+    }
+
+    /// The key of the alert that says that the receiver of this name fails.
+    static func failureKey(of name: String) -> String { "receiver \(name)" }
 
     /// Without its secrets: the password, the text of its template, and the path and the query of its URL.
     var shown: AlertReceiver {

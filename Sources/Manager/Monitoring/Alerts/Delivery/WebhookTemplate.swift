@@ -1,4 +1,5 @@
 import APIClient
+import ControlAPI
 import GoTemplate
 import Model
 import Planning
@@ -50,7 +51,7 @@ struct WebhookTemplate {
         let events: [AlertMessage.Event] = [
             .init(alert: Alert(.nodeDown, .critical, about: .cluster, reason: "a", advice: ("b", "c")), endedAt: nil),
             .init(alert: Alert(.drillFailed, about: stack, reason: "a"), endedAt: .zero),
-            .init(alert: Alert(.release, about: stack, reason: "a"), endedAt: .zero),
+            .init(alert: Alert(kind: AlertReceiver.News.releases.kind, about: stack, reason: "a"), endedAt: .zero),
         ]
         for sample in events.map({ [$0] }) + [events] {
             _ = try body(for: AlertMessage(receiver: receiver, events: sample), clusterID: "c")

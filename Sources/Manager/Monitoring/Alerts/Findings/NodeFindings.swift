@@ -10,11 +10,12 @@ import Store
 enum NodeFindings {
     static func all(in snapshot: Snapshot, _ time: inout SurveyTime) -> [Finding] {
         let nodes = snapshot.all(Node.self)
-        let oldEntries = Dictionary(nodes.oldEntryAlerts.map { ($0.object.id, $0) }) { first, _ in first }
+        let oldEntries = nodes.oldEntryWarnings
         let cluster = AlertLimits(snapshot)
         return nodes.flatMap { node -> [Finding] in
             let limits = cluster.with(node.spec.labels)
-            if let alert = oldEntries[node.id] {
+            if let reason = oldEntries[node.id] {
+                let alert = Alert(.nodeProblem, about: node.alertObject, reason: reason)
                 return [Finding(alert, of: node, snapshot)].compactMap(limits.applied)
             }
             guard !node.status.hasLeft else { return [] }

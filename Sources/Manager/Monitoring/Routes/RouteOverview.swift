@@ -1,11 +1,12 @@
-package import Dispatcher
-package import Model
-package import Planning
-package import Platform
+import ControlAPI
+import Dispatcher
+import Model
+import Planning
+import Platform
 import Store
 
 /// The routes that a caller may see, with their state in words. Pure.
-package struct RouteOverview {
+struct RouteOverview {
     private enum Limits {
         /// The maximum number of names in one warning.
         static let namedNodes = 5
@@ -14,19 +15,15 @@ package struct RouteOverview {
     private static let nodeIsDown =
         "the node is down. If its proxy still runs, it follows no changes. Send no visitors there"
 
-    package let status: ProxyStatus
-    package let view: AccessView
-    package let now: Timestamp
-
-    package init(status: ProxyStatus, view: AccessView, now: Timestamp) {
-        (self.status, self.view, self.now) = (status, view, now)
-    }
+    let status: ProxyStatus
+    let view: AccessView
+    let now: Timestamp
 
     private var plan: ProxyPlan { status.plan }
     private var snapshot: Snapshot { view.snapshot }
 
     /// - Parameter serviceIDs: nil for all services.
-    package func listing(of serviceIDs: Set<String>?) -> RouteListing {
+    func listing(of serviceIDs: Set<String>?) -> RouteListing {
         let services = services.filter { serviceIDs?.contains($0.service.id) != false }
         let entries = routes(of: services) + (serviceIDs == nil ? dashboard : [])
         var listing = RouteListing(
@@ -50,7 +47,7 @@ package struct RouteOverview {
     }
 
     /// The warnings of the listing. The proxy of a node that is down is left out, because the node has an alert.
-    package var openAlerts: [Alert] {
+    var openAlerts: [Alert] {
         let services = services
         return alerts(about: services, routes(of: services) + dashboard, withDownNodes: false)
     }

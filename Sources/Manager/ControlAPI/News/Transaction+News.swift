@@ -4,12 +4,13 @@ import Store
 
 /// News enters the journal in the transaction that stores its cause, so that no change of the leader loses or repeats it.
 extension Transaction {
-    /// Tells the receivers that take this kind of news.
-    package mutating func announce(_ kind: Alert.Kind, of stack: String, key: String, _ text: String) throws {
-        var news = Alert(kind, about: .init("stack", name: stack, stack: stack), key: "news \(key)", reason: text)
+    /// Notifies the receivers that subscribe to this topic.
+    package mutating func announce(_ topic: AlertReceiver.News, of stack: String, key: String, _ text: String) throws {
+        var news = Alert(
+            kind: topic.kind, about: .init("stack", name: stack, stack: stack), key: "news \(key)", reason: text)
         news.since = Timestamp(seconds: now.seconds)
         let settings = snapshot.alertSettings
-        let names = settings.receivers.filter { $0.wants(news) }.map(\.name)
+        let names = settings.receivers.filter { $0.covers(news) && $0.news?.contains(topic) == true }.map(\.name)
         guard !names.isEmpty, settings.endOfSilence(of: news, at: now) == nil else { return }
         var journal = snapshot.alertJournal
         journal.add(news: news, for: names, limit: AlertJournal.newsLimit)
@@ -19,12 +20,23 @@ extension Transaction {
 
 extension Alert {
     /// The kind of news that it is; nil for a problem.
-    package var news: AlertReceiver.News? {
-        switch Kind(rawValue: kind) {
-        case .release: .releases
-        case .drill: .drills
-        default: nil
+    package var news: AlertReceiver.News? { AlertReceiver.News.allCases.first { $0.kind == kind } }
+}
+
+extension AlertReceiver.News {
+    /// The `Alert.kind` under which this news is stored and sent.
+    package var kind: String {
+        switch self {
+        case .releases: "release"
+        case .drills: "drill"
         }
+    }
+}
+
+extension AlertReceiver {
+    /// Whether it accepts messages about the stack of this alert or news.
+    package func covers(_ alert: Alert) -> Bool {
+        format != .ping && stacks?.contains { $0 == alert.object.stack } ?? true
     }
 }
 
@@ -41,17 +53,4 @@ extension AlertJournal {
         for name in names { entry.isDelivered[name] = false }
         entries.append(entry)
     }
-}
-
-extension AlertReceiver {
-    /// Whether it gets this alert or news. No receiver is told of its own failure.
-    package func wants(_ alert: Alert) -> Bool {
-        guard format != .ping, stacks?.contains(where: { $0 == alert.object.stack }) ?? true else { return false }
-        if let kind = alert.news { return news?.contains(kind) == true }
-        return alert.severity >= severity ?? .warning
-            && alert.id != Alert(.receiverFailing, about: .cluster, key: Self.failureKey(of: name), reason: "").id
-    }
-
-    /// The key of the alert that says that the receiver of this name fails.
-    package static func failureKey(of name: String) -> String { "receiver \(name)" }
 }

@@ -1,29 +1,29 @@
-package import Model
+import Model
 import Platform
-package import Store
+import Store
 
 /// The limits and times of the alerts about one object: from its labels, else from the cluster's settings, else the defaults.
-package struct AlertLimits {
+struct AlertLimits {
     /// A label is this prefix and the name of a limit.
-    package static let labelPrefix = "martlet.alert."
+    static let labelPrefix = "martlet.alert."
 
     private let settings: [String: String]
     private var labels: [String: String] = [:]
 
     /// The limits of an object without labels.
-    package init(_ snapshot: Snapshot) {
+    init(_ snapshot: Snapshot) {
         settings = (snapshot.read(AlertSettings.self, AlertSettings.onlyID, \.limits) ?? nil) ?? [:]
     }
 
     /// The limits of a service or node with these labels.
-    package func with(_ labels: [String: String]?) -> AlertLimits {
+    func with(_ labels: [String: String]?) -> AlertLimits {
         var limits = self
         limits.labels = labels ?? [:]
         return limits
     }
 
     /// The value that a user has set; nil for the default. A label that an earlier version has stored may be invalid, and is ignored.
-    package func given(_ limit: AlertLimit) -> String? {
+    func given(_ limit: AlertLimit) -> String? {
         if !labels.isEmpty, limit.scope != .settings, let text = labels[Self.labelPrefix + limit.name],
             limit.accepts(text)
         {
@@ -32,17 +32,17 @@ package struct AlertLimits {
         return settings[limit.name].flatMap { limit.accepts($0) ? $0 : nil }
     }
 
-    package func text(_ limit: AlertLimit) -> String { given(limit) ?? limit.defaultValue }
+    func text(_ limit: AlertLimit) -> String { given(limit) ?? limit.defaultValue }
 
-    package func duration(_ limit: AlertLimit) -> Duration { .nanoseconds(Quantity.nanoseconds(text(limit)) ?? 0) }
+    func duration(_ limit: AlertLimit) -> Duration { .nanoseconds(Quantity.nanoseconds(text(limit)) ?? 0) }
 
-    package func count(_ limit: AlertLimit) -> Int { Int(text(limit)) ?? 1 }
+    func count(_ limit: AlertLimit) -> Int { Int(text(limit)) ?? 1 }
 
     /// A percentage as a fraction; nil for `off`.
-    package func share(_ limit: AlertLimit) -> Double? { AlertLimit.percentage(text(limit)).map { $0 / 100 } }
+    func share(_ limit: AlertLimit) -> Double? { AlertLimit.percentage(text(limit)).map { $0 / 100 } }
 
     /// How long a problem must last before it is listed; nil if the kind is turned off.
-    package func delay(of kind: Alert.Kind) -> Duration? {
+    func delay(of kind: Alert.Kind) -> Duration? {
         guard let limit = AlertLimit.delays[kind.rawValue] else { return .zero }
         return Quantity.nanoseconds(text(limit)).map { .nanoseconds($0) }
     }
