@@ -18,6 +18,7 @@ import Testing
         }
         try await world.end("c", as: .rejected, error: "No such image: bb:1\nmore")
         try await world.end("d", as: .complete, code: 0)
+        try await world.cluster.change(ClusterTask.self, "d") { $0.desiredState = .shutdown }
         try await world.end("stopped", as: .shutdown, code: 143)
         try await world.end("job", as: .complete, code: 0) { $0.jobIteration = ObjectVersion() }
         let entries = world.recorder.take().map(\.entry)
@@ -31,6 +32,19 @@ import Testing
         #expect(entries.map(\.exitCode) == [3, 137, nil, 0])
         #expect(entries.map(\.severity) == [.warning, .warning, .warning, nil])
         #expect(entries.allSatisfy { $0.stack == "shop" && $0.serviceID == "web" && $0.node == "n1" })
+    }
+
+    @Test func finishedMigrationIsNoRestart() async throws {
+        let world = try await TimelineWorld()
+        try await world.end("never restarted", as: .complete, code: 0) {
+            $0.spec.restartPolicy = RestartPolicy(condition: RestartPolicy.Condition.none, maxAttempts: 0)
+        }
+        try await world.end("without a policy", as: .complete, code: 0)
+        try await world.cluster.change(ClusterTask.self, "without a policy") {
+            $0.isFinal = true
+            $0.desiredState = .shutdown
+        }
+        #expect(world.recorder.take().map(\.entry.text) == [])
     }
 
     @Test func eachReportOfKilledWorkersIsRecordedOnce() async throws {

@@ -11,7 +11,10 @@ extension TimelineDerivation {
     mutating func record(from old: ClusterTask?, to task: ClusterTask) -> TimelineRecord? {
         // The planners create and assign most tasks in one write.
         let oldState = old?.status.state ?? .new
-        guard !oldState.isTerminal else { return nil }
+        let ended = { [self] in
+            Self.record(ofEnded: task, labels: services[task.serviceID]?.labels, on: task.nodeID.map(name(ofNode:)))
+        }
+        guard !oldState.isTerminal else { return old?.awaitsRestartDecision == true ? ended() : nil }
         if let old, old.desiredState <= .running, task.desiredState > .running,
             let record = record(ofStopped: task)
         {
@@ -19,9 +22,7 @@ extension TimelineDerivation {
         }
         if oldState < .assigned, task.status.state == .assigned { return record(ofAssigned: task) }
         guard task.status.state.isTerminal else { return record(ofKillsIn: task, since: old) }
-        let nodeName = task.nodeID.map(name(ofNode:))
-        return Self.record(ofEnded: task, labels: services[task.serviceID]?.labels, on: nodeName)
-            ?? record(ofKillsIn: task, since: old)
+        return ended() ?? record(ofKillsIn: task, since: old)
     }
 
     /// The record of processes that the kernel has killed in a task that survived it.
@@ -49,9 +50,10 @@ extension TimelineDerivation {
     /// - Parameter labels: those of its service; nil if that is gone.
     static func record(ofEnded task: ClusterTask, labels: [String: String]?, on node: String?) -> TimelineRecord? {
         let state = task.status.state
-        let isInitTask = task.mainTask != nil && task.spec.restartPolicy?.condition ?? .any != .any
+        let isMeantToEnd =
+            task.jobIteration != nil || task.isFinal == true || task.spec.restartPolicy?.condition ?? .any != .any
         let isFailure = state == .failed || state == .rejected
-        guard isFailure || state == .complete && task.jobIteration == nil && !isInitTask,
+        guard isFailure || state == .complete && !isMeantToEnd && !task.awaitsRestartDecision,
             task.spec.attachment == nil, DrillName.drillID(in: task.serviceName) == nil
         else { return nil }
         let name = "\(task.serviceName).\(task.slot.map(String.init) ?? node ?? "unassigned")"
@@ -154,5 +156,12 @@ extension TimelineDerivation {
         record.nodeID = task.nodeID
         record.isRepetitive = true
         return record
+    }
+}
+
+extension ClusterTask {
+    /// Whether it has completed without a restart policy, and the planners have not yet decided whether it is `isFinal`.
+    fileprivate var awaitsRestartDecision: Bool {
+        status.state == .complete && spec.restartPolicy == nil && desiredState <= .running
     }
 }
