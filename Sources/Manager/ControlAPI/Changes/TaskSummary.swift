@@ -1,3 +1,4 @@
+import APIClient
 import Model
 import Platform
 
@@ -13,6 +14,8 @@ struct TaskSummary: Encodable, Equatable, Sendable {
     let state: TaskState
     let since: Timestamp
     let error: String?
+    /// Why a task without an error does not run or serve yet, as `clusterctl service ps` says it.
+    let reason: String?
     let exitCode: Int?
     let isUnhealthy: Bool?
     let failedReadiness: String?
@@ -23,6 +26,7 @@ struct TaskSummary: Encodable, Equatable, Sendable {
         (id, serviceID, nodeID, slot) = (task.id, task.serviceID, task.nodeID, task.slot)
         (specVersion, createdAt, desiredState) = (task.specVersion?.index, task.createdAt, task.desiredState)
         (state, since, error) = (task.status.state, task.status.timestamp, task.status.error)
+        reason = error == nil && !state.isTerminal && !task.trouble.isEmpty ? task.trouble : nil
         exitCode = state.isTerminal ? task.status.containerStatus?.exitCode : nil
         isUnhealthy = task.status.isUnhealthy
         failedReadiness = task.status.failedReadiness
@@ -40,6 +44,7 @@ struct TaskSummary: Encodable, Equatable, Sendable {
         case state = "State"
         case since = "Since"
         case error = "Err"
+        case reason = "Reason"
         case exitCode = "ExitCode"
         case isUnhealthy = "Unhealthy"
         case failedReadiness = "FailedReadiness"
