@@ -135,7 +135,10 @@ struct ReleaseRoutes: Sendable {
         spec.automatic = nil
         spec.keptSource = nil
         spec.restored = nil
-        if spec.compose != nil, let logins = try? await writer.engine.settings(of: stack).stack.logins {
+        // A release from a plan has no logins.
+        if spec.compose != nil || spec.reason == "edit",
+            let logins = try? await writer.engine.settings(of: stack).stack.logins
+        {
             spec.use(logins: logins)
         }
         return try await writer.add(spec, origin: nil)

@@ -42,13 +42,32 @@ public struct ProjectInputs: Codable, Sendable, Equatable {
         if let path = Set(old.keys).union(new.keys).filter({ old[$0] != new[$0] }).min() {
             throw ComposeError("the variables change \(path), which needs the project's files", at: nil)
         }
-        for section in ["secrets", "configs"] {
-            for (key, entry) in after.settings[section]?.fields?.entries ?? [] {
-                let isUnchanged = entry["environment"]?.text.map { !changed.contains($0) } ?? (entry["file"] != nil)
-                guard isUnchanged, let deployed = kept.settings[section]?[key] else { continue }
-                after.settings.edit(section) { $0.set(key, deployed) }
-            }
+        after.keepSecretsAndConfigs(of: kept, exceptFrom: changed)
+        return after
+    }
+
+    /// Reads the project again with a new text for one of its Compose files. The variables that it had read keep their values.
+    ///
+    /// - Parameters:
+    ///   - stored: the stack's variables, for those that only the new text reads.
+    ///   - kept: the project as it was deployed, whose secrets and configs are external objects.
+    /// - Throws: `ComposeError`, also if the change needs files that the inputs do not have.
+    public func project(replacing path: String, by text: String, stored: [String: String], kept: Project)
+        throws(ComposeError) -> Project
+    {
+        guard files[path] != nil else { throw ComposeError("the stack has no file \(path.prefix(200))", at: nil) }
+        let before = try read(with: variables, stored)
+        var edited = self
+        edited.files[path] = Base64Bytes(Array(text.utf8))
+        let added = stored.filter { !before.variableNames.contains($0.key) }
+        var after = try edited.read(with: variables.merging(added) { own, _ in own }, stored)
+        guard !after.services.isEmpty else { throw ComposeError("the file has no services", at: nil) }
+        let old = before.settingsThatNeedFiles
+        if let setting = after.settingsThatNeedFiles.filter({ old[$0.key] != $0.value }).keys.min() {
+            throw ComposeError(
+                "a change of \(setting) needs the project's files. Deploy it with 'clusterctl stack deploy'", at: nil)
         }
+        after.keepSecretsAndConfigs(of: kept, exceptFrom: [])
         return after
     }
 
@@ -75,6 +94,17 @@ public struct ProjectInputs: Codable, Sendable, Equatable {
 }
 
 extension Project {
+    /// Takes the secrets and configs from files and variables as they were deployed, except for those from changed variables.
+    fileprivate mutating func keepSecretsAndConfigs(of kept: Project, exceptFrom changed: Set<String>) {
+        for section in ["secrets", "configs"] {
+            for (key, entry) in settings[section]?.fields?.entries ?? [] {
+                let isUnchanged = entry["environment"]?.text.map { !changed.contains($0) } ?? (entry["file"] != nil)
+                guard isUnchanged, let deployed = kept.settings[section]?[key] else { continue }
+                settings.edit(section) { $0.set(key, deployed) }
+            }
+        }
+    }
+
     /// The builds, the relative mounts and the files of secrets and configs, by their paths in the project.
     fileprivate var settingsThatNeedFiles: [String: String] {
         var result: [String: String] = [:]

@@ -138,7 +138,7 @@ extension Project {
             }
             if override.replacements[name]?.original == original {
                 // The build would otherwise get the name of that image.
-                service.set("build", Setting(.scalar(YAMLScalar("", isPlain: true)), change: .reset, at: image.place))
+                service.set("build", .reset(at: image.place))
                 return service
             }
             service.set("image", nil)

@@ -49,6 +49,9 @@ public struct StackOverride: Codable, Sendable, Equatable {
     public static let file = "override"
     /// The most bytes of `text`.
     public static let limit = 256 << 10
+    /// The most keys of a path below a service.
+    private static let pathLimit = 16
+    private static let start = Place(file: file, line: 1)
     /// Begins the last document, which `set` writes. The user's own documents stay as they are, with their comments.
     private static let marker = "--- # Commands and the dashboard rewrite the rest of this file.\n"
 
@@ -80,9 +83,10 @@ public struct StackOverride: Codable, Sendable, Equatable {
     /// The values that commands and the dashboard have set. They take precedence over the file.
     public var commandValues: [CommandValue] {
         ((try? parts())?.written["services"]?.fields?.entries ?? []).flatMap { service, settings in
-            settings.leaves(as: .anything).filter { !$0.path.isEmpty && !$0.value.isNull }.map {
-                CommandValue(service: service, path: $0.path, value: $0.value.line)
-            }
+            settings.leaves(as: .anything).filter { !$0.path.isEmpty && (!$0.value.isNull || $0.value.change != nil) }
+                .map {
+                    CommandValue(service: service, path: $0.path, value: $0.value.isNull ? "!reset" : $0.value.line)
+                }
         }
     }
 
@@ -139,10 +143,30 @@ public struct StackOverride: Codable, Sendable, Equatable {
     ///   - path: the keys below the service, such as `environment` and `MODE`.
     ///   - value: with its variables, and `$$` for a dollar sign.
     public mutating func set(_ path: [String], of service: String, to value: String?) throws(ComposeError) {
+        try write(value.map { Setting($0, at: Self.start) }, at: path, of: service)
+    }
+
+    /// Removes a value that the source gives to a service, with Compose's `!reset`.
+    public mutating func reset(_ path: [String], of service: String) throws(ComposeError) {
+        try write(.reset(at: Self.start), at: path, of: service)
+    }
+
+    /// Splits `deploy.labels.martlet.route` into its keys. Names that users choose may contain dots.
+    public static func path(of setting: String) -> [String] {
+        let keys = setting.split(byte: ".", omittingEmptySubsequences: false).map(String.init)
+        let maps = ["environment", "labels", "sysctls", "annotations", "options"]
+        guard let last = keys.dropLast().firstIndex(where: maps.contains) else { return keys }
+        return keys[...last] + [keys[(last + 1)...].joined(separator: ".")]
+    }
+
+    private mutating func write(_ value: Setting?, at path: [String], of service: String) throws(ComposeError) {
+        guard path.count <= Self.pathLimit else {
+            throw ComposeError("a setting can have up to \(Self.pathLimit) keys", at: nil)
+        }
         var (own, root) = try parts()
         func change(_ setting: inout Setting, _ keys: ArraySlice<String>) {
             guard let key = keys.first else { return }
-            guard keys.count > 1 else { return setting.set(key, value.map { Setting($0, at: setting.place) }) }
+            guard keys.count > 1 else { return setting.set(key, value) }
             setting.edit(key, creating: true) { change(&$0, keys.dropFirst()) }
             if setting[key]?.fields?.isEmpty == true { setting.set(key, nil) }
         }
@@ -175,7 +199,7 @@ public struct StackOverride: Codable, Sendable, Equatable {
 
     private func parts() throws(ComposeError) -> (own: String, written: Setting) {
         let (own, rest) = text.cut(bytes: Self.marker)
-        let empty = Setting(.fields(Fields()), at: Place(file: Self.file, line: 1))
+        let empty = Setting(.fields(Fields()), at: Self.start)
         let roots = try Self.documents(in: String(rest ?? "")).map { Setting(unread: $0, in: Self.file) }
         // A user who has added a document has made the whole text their own.
         return roots.count > 1

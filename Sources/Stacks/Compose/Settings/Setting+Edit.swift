@@ -7,6 +7,7 @@ extension Setting {
     init(unread node: YAMLNode, in file: String) {
         let place = Place(file: file, line: node.mark.line)
         switch node.content {
+        case .scalar where node.tag == "!reset": self = .reset(at: place)
         case .scalar(let scalar): self.init(.scalar(scalar), at: place)
         case .sequence(let nodes): self.init(.list(nodes.map { Setting(unread: $0, in: file) }), at: place)
         case .mapping(let entries):

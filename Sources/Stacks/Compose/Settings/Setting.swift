@@ -50,6 +50,11 @@ struct Setting: Sendable {
         self.init(.fields(result), at: place)
     }
 
+    /// `!reset`, which removes the value of an earlier file.
+    static func reset(at place: Place) -> Setting {
+        Setting(.scalar(YAMLScalar("", isPlain: true)), change: .reset, at: place)
+    }
+
     /// A scalar's text as it was written; nil for lists and mappings.
     var text: String? {
         if case .scalar(let scalar) = content { scalar.text } else { nil }

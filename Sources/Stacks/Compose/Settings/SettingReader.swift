@@ -25,7 +25,7 @@ struct SettingReader {
     /// - Parameter path: the keys above the value, for messages: `services.web.ports`.
     mutating func read(_ node: YAMLNode, as shape: Shape, _ path: String = "") throws(ComposeError) -> Setting {
         let place = origin(of: node)
-        if node.tag == "!reset" { return Setting(.scalar(YAMLScalar("", isPlain: true)), change: .reset, at: place) }
+        if node.tag == "!reset" { return .reset(at: place) }
         var setting = Setting(
             try content(node, shape, path, place), change: node.tag == "!override" ? .override : nil, at: place)
         if path.hasSuffix(".image"), let text = node.text {

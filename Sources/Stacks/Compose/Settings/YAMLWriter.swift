@@ -17,6 +17,7 @@ enum YAMLWriter {
         let margin = String(repeating: " ", count: indent)
         func add(_ value: String) { lines.append(margin + (prefix.isEmpty ? value : "\(prefix) \(value)")) }
         switch setting.content {
+        case .scalar where setting.change == .reset: add("!reset null")
         case .scalar(let scalar): add(Self.scalar(scalar, escapesDollars))
         case .list(let list):
             if list.isEmpty { return add("[]") }

@@ -35,7 +35,7 @@ public struct Stack: Codable, Sendable {
     /// Each after those that it depends on.
     public var services: [StackService] = []
     /// Notices for users, such as settings that a cluster does not support.
-    public internal(set) var notices: [Notice] = []
+    public var notices: [Notice] = []
     /// The user's changes that a deployment of this stack does not apply.
     public var omissions: [Omission] = []
     /// The bind mounts that the files name by relative paths, by their absolute ones.

@@ -29,7 +29,8 @@ struct StackCommand: Decodable {
         "stack deploy": Form(start: "stack deploy --bundle=-", options: ["prune"], plan: "stack plan --bundle=-"),
         "stack edit": Form(start: "stack edit --file=-", plan: "stack edit --file=- --plan"),
         "stack edit service": Form(
-            start: "stack edit", options: ["service", "image", "label", "unset"], plan: "stack edit --plan"),
+            start: "stack edit", options: ["service", "image", "label", "set", "reset", "unset"],
+            plan: "stack edit --plan"),
         "stack env set": Form(
             start: "stack env --env-file=-", end: "set STACK", options: ["secret", "as-variable", "service", "apply"],
             plan: "stack env --env-file=- --plan"),

@@ -45,8 +45,10 @@ extension EngineClient {
             throw Failure("the managers do not have the source of \(stack)", hint: "\(command), and they keep it.")
         }
         let edited = try await EditedSource(source, of: basis, stored, self)
-        var release = try StackDefinition(again: edited.source, of: edited.former, settings: settings)
-            .release(prunes: true)
+        // The leader also makes edits, and a large source keeps a thread busy for long.
+        var release = try await runOnThread(named: "compose") { [settings] in
+            try StackDefinition(again: edited.source, of: edited.former, settings: settings).release(prunes: true)
+        }
         release.formerDefinitions = edited.definitions
         release.source = basis.spec.source
         release.basis = ReleaseSpec.Basis(stored.stack, newest: basis.releases.last)

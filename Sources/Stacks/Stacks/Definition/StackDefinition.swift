@@ -83,11 +83,16 @@ package struct StackDefinition: Sendable {
         let (name, variables) = (former.stack.name, settings.stack.variables)
         var source = kept
         let (applied, skipped) = settings.appliesVariables ? try source.apply(variables, in: name) : ([:], [])
+        var notices: [Notice]?
+        if let (path, text) = settings.editedFile {
+            notices = try source.replace(file: path, by: text, variables, in: name)
+        }
         let (project, sources) = try source.read(as: name, variables, applied: applied)
         try self.init(name, of: project, from: sources, settings: settings, revision: source.revision)
         // The secrets that have got new values are external objects from now on.
         source.project = self.source.project
         self.source = source
+        if let notices { stack.notices = notices + stack.notices.filter { $0.place?.file == StackOverride.file } }
         variableNames.formUnion(former.variableNames ?? [])
         keep(former.stack.files.filter(project.refers))
         placeMounts(as: former.definedSpecs)

@@ -77,6 +77,26 @@ package struct StackSource: Codable, Sendable, Equatable {
         return (values.filter { changed.contains($0.key) }, skipped)
     }
 
+    /// Gives `project` a new text of one of the Compose files in `inputs`.
+    ///
+    /// - Returns: the notices about the files, with their lines.
+    mutating func replace(
+        file path: String, by text: String, _ variables: [String: StackSettings.Variable], in stack: String
+    ) throws(ComposeError) -> [Notice] {
+        guard let inputs, template == nil else {
+            throw ComposeError("the managers do not have the Compose files of \(stack)", at: nil)
+        }
+        let (kept, sources) = try read(as: stack, variables)
+        let result = try inputs.project(replacing: path, by: text, stored: variables.mapValues(\.value), kept: kept)
+        // Later errors would name the lines of `project`, which users do not see.
+        let notices = try Stack(stack, of: result, from: sources).notices
+        project = result.text
+        self.inputs = result.inputs
+        hiddenValues = Set(sources.hiddenValues).sorted()
+        variableUse?.add(newlyRead: result.variableNames, from: variables)
+        return notices
+    }
+
     /// Drops the members that managers before `CommandLevel.variableUse` refuse.
     mutating func reduceToEarlierFormat() {
         variableUse = nil

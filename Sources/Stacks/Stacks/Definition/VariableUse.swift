@@ -31,6 +31,12 @@ package struct VariableUse: Codable, Sendable, Equatable {
 
     mutating func add(_ read: some Sequence<String>) { names = Set(names).union(read).sorted() }
 
+    /// Adds variables that a changed text reads. Those that it had not read before have their current values.
+    mutating func add(newlyRead read: Set<String>, from variables: [String: StackSettings.Variable]) {
+        take(read.filter { !reads($0) }, from: variables)
+        add(read)
+    }
+
     /// The names of the variables that it reads, and that have another value now or none; sorted.
     package func pending(among variables: [String: StackSettings.Variable]) -> [String] {
         Set(digests.keys).union(variables.keys).filter { reads($0) && digests[$0] != variables[$0].map(Self.digest) }

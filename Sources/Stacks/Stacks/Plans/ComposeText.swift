@@ -1,3 +1,4 @@
+import APIClient
 import Compose
 import HTTP
 import Model
@@ -25,16 +26,34 @@ package struct ComposeText: Codable, Sendable {
     /// The files for `env_file`, `include`, secrets and configs, by their paths relative to the Compose file.
     var files: [String: String]?
     var prunes: Bool?
+    /// The path of a Compose file in the stack's kept source that the text replaces. The stack then keeps its builds and its other
+    /// files, and `variables` and `files` are not used.
+    var replaces: String?
 
     /// Reads the stack on a thread of its own.
     ///
     /// - Throws: `ComposeError`; `HTTPError` 429 while too many texts are being read.
     func load(as name: String) async throws -> StackDefinition {
+        try await Self.limited { try await runOnThread(named: "compose") { try definition(of: name) } }
+    }
+
+    /// The release that replaces a file of the kept source by the text.
+    ///
+    /// - Throws: as `load`, and `Failure` if the managers do not have the source.
+    func edit(file path: String, of stack: String, _ engine: EngineClient) async throws -> ReleaseSpec {
+        var release = try await Self.limited {
+            try await engine.edit(of: stack, reason: "edit") { $0.editedFile = (path, compose) }
+        }
+        release.prunes = prunes ?? false
+        return release
+    }
+
+    private static func limited<Value>(_ reading: () async throws -> Value) async throws -> Value {
         defer { Self.readings.subtract(1, ordering: .relaxed) }
         guard Self.readings.add(1, ordering: .relaxed).newValue <= Limits.readingsAtOnce else {
             throw HTTPError(.tooManyRequests, "the leader is reading too many Compose files. Try again in a moment")
         }
-        return try await runOnThread(named: "compose") { try definition(of: name) }
+        return try await reading()
     }
 
     /// - Throws: `ComposeError`.
@@ -79,5 +98,6 @@ package struct ComposeText: Codable, Sendable {
         case variables = "Variables"
         case files = "Files"
         case prunes = "Prune"
+        case replaces = "Replaces"
     }
 }

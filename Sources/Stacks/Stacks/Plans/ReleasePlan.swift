@@ -31,8 +31,16 @@ package struct ReleasePlan: Codable, Sendable {
         }
         var spec: ReleaseSpec
         do {
-            spec = try await text.load(as: name).release(prunes: text.prunes ?? false)
-            spec.stack = try await placeData(of: spec.stack, engine)
+            if let path = text.replaces {
+                spec = try await text.edit(file: path, of: name, engine)
+            } else {
+                spec = try await text.load(as: name).release(prunes: text.prunes ?? false)
+                spec.stack = try await placeData(of: spec.stack, engine)
+                spec.compose = text.compose
+            }
+        } catch let failure as Failure {
+            errors = PlanMessage.list(failure)
+            return
         } catch let error as ComposeError {
             let advice =
                 ", because a pasted text has no folder. Use variables or external secrets, or deploy with 'clusterctl stack deploy'"
@@ -46,15 +54,14 @@ package struct ReleasePlan: Codable, Sendable {
         let continuation = try await engine.continuation(of: spec)
         spec = continuation.release
         hazards = continuation.hazards
+        warnings += continuation.notes.map { PlanMessage($0) }
         warnings += continuation.setBack.map { PlanMessage("a change by hand is set back: \($0)") }
-        guard let changes = try await plan(spec, engine, changes: { try StackChanges(spec.stack, from: $0) }) else {
-            return
-        }
+        let compare = { [spec] in try StackChanges(spec.stackToWrite, from: $0).sparing(spec.spared) }
+        guard let changes = try await plan(spec, engine, changes: compare) else { return }
         spec.stack.omissions += await OutdatedVolumes.omissions(of: spec.stack, engine)
         warnings += spec.stack.omissionWarnings.map { PlanMessage($0) }
         if !spec.stack.omissions.isEmpty { omissions = spec.stack.omissionWarnings }
         spec.note(changes, built: []) { _ in false }
-        spec.compose = text.compose
         // Plans are not audited, so they show no logins. The leader adds them again when it gets the release.
         spec.logins = [:]
         release = spec

@@ -35,6 +35,8 @@ package struct PushSettings: Codable, Sendable {
     package var commandValues: [StackOverride.CommandValue]?
     /// Whether an edit also gives the kept source the variables that are pending. It is not sent.
     package var appliesVariables = false
+    /// A Compose file of the kept source that an edit replaces. It is not sent.
+    var editedFile: (path: String, text: String)?
 
     /// The names of the variables whose changes the tasks do not have yet; sorted.
     package var pendingVariables: [String] { (variableStatuses ?? [:]).filter { $0.value == .pending }.keys.sorted() }

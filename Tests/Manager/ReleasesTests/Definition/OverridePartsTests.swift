@@ -30,6 +30,26 @@ import Testing
         }
     }
 
+    @Test func resetRemovesAValueOfTheSourceAndOutlastsLaterCommands() async throws {
+        try await StackUsers.run { users in
+            try await users.deploy("shop", StackUsers.compose("shop", web: "environment: {DEBUG: 1, MODE: a}"))
+            try await users.edit("shop") { try $0.reset(["environment", "DEBUG"], of: "web") }
+            try await users.edit("shop") { try $0.set(["environment", "MODE"], of: "web", to: "b") }
+            #expect(try users.environment("shop_web") == ["MODE=b"])
+            #expect(try await users.shopSettings.commandValues?.map(\.value) == ["!reset", "b"])
+            try await users.edit("shop") { try $0.set(["environment", "DEBUG"], of: "web", to: nil) }
+            #expect(try users.environment("shop_web") == ["DEBUG=1", "MODE=b"])
+        }
+    }
+
+    @Test(arguments: [
+        ["deploy", "resources", "limits", "memory"], ["deploy", "labels", "martlet.routes.labels.allow"],
+        ["environment", "spring.profiles"], ["labels"],
+    ])
+    func dotsInNamesOfLabelsAndVariablesSeparateNoKeys(path: [String]) {
+        #expect(StackOverride.path(of: path.joined(separator: ".")) == path)
+    }
+
     @Test func overrideOfVersion050OpensWholeAndItsClientCannotDropACommand() async throws {
         func stored(_ text: String, revision: Int) throws -> StackOverride {
             let json = #"{"Text": \#(JSON.quoted(text)), "Revision": \#(revision), "Replacements": {}}"#

@@ -16,9 +16,11 @@ enum StackEdit: Command {
                 "file", short: "f", "FILE",
                 "Replace the override file with this file, or - for standard input (default open $EDITOR)"),
             .flag("print", "Print the override file"),
-            .value("service", "NAME", "The service for --image, --label and --unset, as named in the Compose files"),
+            .value("service", "NAME", "The service whose settings to change, as named in the Compose files"),
             .value("image", "IMAGE", "Set the service's image, until the stack's source changes it"),
             .repeated("label", "KEY=VALUE", "Set a label of the service"),
+            .repeated("set", "SETTING=VALUE", "Set a Compose setting of the service, such as deploy.replicas=3"),
+            .repeated("reset", "SETTING", "Remove a setting that the source has, such as environment.DEBUG"),
             .repeated(
                 "unset", "SETTING", "Remove a value that a command has set, as 'clusterctl stack settings' names it"),
             .flag("plan", "Show what would change, without changing anything"), Hazards.option,
@@ -31,26 +33,30 @@ enum StackEdit: Command {
         examples: [
             .init("clusterctl stack edit wiki", "Edit the override, see the plan, and deploy it"),
             .init("clusterctl stack edit wiki --file mail.yaml", "Replace the override with a file"),
+            .init(
+                "clusterctl stack edit wiki --service web --set deploy.resources.limits.memory=512m", "Set one value"),
         ])
 
     static func run(_ given: Arguments, in session: Session) async throws {
         let arguments = try StackFileArguments.naming(given)
         let stack = arguments.positionals[0]
         try StackFileArguments.checkName(stack)
-        let setsValues = ["image", "label", "unset"].contains(where: arguments.flag)
+        let setsValues = ["image", "label", "set", "reset", "unset"].contains(where: arguments.flag)
         guard setsValues == arguments.flag("service"),
             [setsValues, arguments.flag("file"), arguments.flag("print")].count(where: \.self) < 2
         else {
-            throw arguments.usage("give one of --file, --print, and --service with --image, --label or --unset")
+            throw arguments.usage(
+                "give one of --file, --print, and --service with --image, --label, --set, --reset or --unset")
         }
         let revision = StackRevision(stack: stack, arguments: arguments, session: session)
         if let service = try await keys(of: arguments.values("service"), in: stack, session).first {
-            let values =
-                try (arguments.pairs("label") ?? [:]).sorted { $0.key < $1.key }.map { (["deploy", "labels", $0], $1) }
-                + arguments.values("image").map { (["image"], $0) }
+            let values = try values(in: arguments)
             return try await revision.run(reason: "edit") { settings in
                 for key in arguments.values("unset") {
                     try settings.editOverride { try unset(key, of: service, in: &$0) }
+                }
+                for key in arguments.values("reset") {
+                    try settings.editOverride { try $0.reset(StackOverride.path(of: key), of: service) }
                 }
                 for (path, value) in values {
                     try settings.editOverride {
@@ -77,6 +83,21 @@ enum StackEdit: Command {
         }
         guard session.input.isTerminal else { throw arguments.usage("without a terminal, give --file") }
         try await edit(present, by: revision)
+    }
+
+    /// The values of `--label`, `--image` and `--set`, with their keys below the service.
+    private static func values(in arguments: Arguments) throws -> [(path: [String], value: String)] {
+        var values = try (arguments.pairs("label") ?? [:]).sorted { $0.key < $1.key }.map {
+            (path: ["deploy", "labels", $0], value: $1)
+        }
+        values += arguments.values("image").map { (["image"], $0) }
+        for assignment in arguments.values("set") {
+            guard case (let key, let value?) = assignment.split(at: "=") else {
+                throw arguments.usage("--set takes SETTING=VALUE, such as deploy.replicas=3")
+            }
+            values.append((StackOverride.path(of: key), value))
+        }
+        return values
     }
 
     private static func unset(_ key: String, of service: String, in override: inout StackOverride) throws {
