@@ -139,7 +139,7 @@ struct VolumeCheck {
                 + "version do not report their volumes. Add a constraint if the data is there"
         }
         guard spec.group == nil, spec.replicas != 0, !spec.volumeGroup.contains(volume),
-            !sharers.contains(where: \.hasOneSlot)
+            spec.labels?[SeparateDatabases.label] != "true", !sharers.contains(where: \.hasOneSlot)
         else { return nil }
         return
             "each node has its own volume \(volume). Replicas on different nodes do not share data, and new ones may start empty"

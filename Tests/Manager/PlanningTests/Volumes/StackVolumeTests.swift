@@ -20,11 +20,14 @@ import Testing
         return mount
     }
 
-    private func check(_ mount: Mount, replicas: UInt64 = 1, in world: World) -> VolumeCheck {
+    private func check(_ mount: Mount, replicas: UInt64 = 1, labels: [String: String]? = nil, in world: World)
+        -> VolumeCheck
+    {
         var container = ContainerSpec(image: "bb:1")
         container.mounts = [mount]
         let spec = ServiceSpec(
-            name: "new", labels: stack, taskTemplate: TaskSpec(containerSpec: container), mode: .replicated(replicas))
+            name: "new", labels: labels ?? stack, taskTemplate: TaskSpec(containerSpec: container),
+            mode: .replicated(replicas))
         return VolumeCheck(
             service: Service(id: "new", createdAt: world.now, spec: spec), former: nil, snapshot: world.snapshot)
     }
@@ -176,6 +179,12 @@ import Testing
         try world.settle()
         try world.decide("db") { try $0.release() }
         #expect(world.running("db").count == 1)
+    }
+
+    @Test func replicasThatReplicateTheirDataGetNoWarning() throws {
+        let world = try World(seed: 3, nodes: 3)
+        let replicated = check(mount("data"), replicas: 3, labels: [SeparateDatabases.label: "true"], in: world)
+        #expect(replicated.notes(after: world.snapshot).isEmpty)
     }
 
     @Test func severalReplicasKeepOneVolumeOnEachNode() throws {

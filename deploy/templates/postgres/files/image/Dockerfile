@@ -1,6 +1,7 @@
 FROM postgres:17-trixie
+# The base image also lists PostgreSQL's own repository, whose Patroni and pgBackRest change with each of their versions.
 # The package openssh-server generates host keys, which must not be part of an image.
-RUN apt-get update \
+RUN rm -f /etc/apt/sources.list.d/pgdg.list && apt-get update \
     && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends \
         patroni python3-consul python3-cryptography pgbackrest openssh-server ca-certificates \
     && rm -rf /var/lib/apt/lists/* /etc/ssh/ssh_host_*
