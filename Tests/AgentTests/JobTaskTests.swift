@@ -8,7 +8,7 @@ import Testing
 
 @Suite(.enabled(if: canRunContainers), .timeLimit(.minutes(15)))
 struct JobTaskTests {
-    /// docs/scenarios.md, Jobs: a log or proxy helper that runs on does not keep a job from its end.
+    /// scenarios.md, Jobs: a log or proxy helper that runs on does not keep a job from its end.
     @Test("what a job's main process leaves behind ends with it, and the task is complete")
     func helpers() async throws {
         let node = try await TestNode.open(try TestFolder())

@@ -3,11 +3,12 @@ import Testing
 /// The documentation names only what exists.
 @Suite struct PageTests {
     private static let pages = Repository.texts.filter { path, _ in
-        path.hasSuffix(".md") && (path.hasPrefix("docs/") || !path.contains("/"))
+        path.hasSuffix(".md") && (path.hasPrefix("docs/") || path.wholeMatch(of: #/(Tests/)?[^/]+/#) != nil)
     }.map { MarkdownPage(path: $0.path, text: $0.text) }
 
     @Test func pagesNameOnlyFilesAndHeadingsThatExist() {
         #expect(Self.pages.contains { $0.path == "README.md" } && Self.pages.contains { $0.path.hasPrefix("docs/") })
+        #expect(Self.pages.contains { $0.path == "Tests/scenarios.md" })
         let check = PageCheck(paths: Repository.paths, pages: Self.pages)
         expectNone(Self.pages.flatMap { check.problems(of: $0) })
     }
@@ -16,7 +17,8 @@ import Testing
     @Test func pagesThatOtherFilesNameExist() {
         var wrong: [String] = []
         for (path, text) in Repository.texts where !path.hasSuffix(".md") && path != Self.ownPath {
-            for match in text.matches(of: #/docs/[\w/-]+\.md/#) where !Repository.paths.contains(String(match.output)) {
+            for match in text.matches(of: #/(?:docs|Tests)/[\w/-]+\.md/#)
+            where !Repository.paths.contains(String(match.output)) {
                 wrong.append("\(path): names \(match.output), which does not exist")
             }
         }

@@ -1,13 +1,18 @@
 import Testing
 
-/// Each row of docs/scenarios.md names a test, and each test that it names exists.
+/// Each row of Tests/scenarios.md names a test, and each test that it names exists.
 @Suite struct ScenarioPageTests {
-    private static let path = "docs/scenarios.md"
+    private static let path = "Tests/scenarios.md"
 
     @Test func namedTestsExist() throws {
         let page = MarkdownPage(path: Self.path, text: try Repository.text(Self.path))
         #expect(page.code.count { TestNames.test($0.text)?.function != nil } > 100, "it looks at little")
         expectNone(TestNames(Repository.tests).problems(of: page))
+    }
+
+    @Test(arguments: ["Tests/README.md", "Tests/stories.md", "Tests/long-tests.md"])
+    func otherIndexesNameTestsThatExist(_ path: String) throws {
+        expectNone(TestNames(Repository.tests).problems(of: MarkdownPage(path: path, text: try Repository.text(path))))
     }
 
     @Test func eachRowNamesATest() throws {

@@ -18,7 +18,7 @@ struct BuildFilesTests {
         return try list.names().split(separator: 0).map { String(decoding: $0, as: UTF8.self) }
     }
 
-    @Test("docs/scenarios.md, Build: `*`, then `!foo/*/quux` sends foo/bar/quux/t.txt and nothing else")
+    @Test("scenarios.md, Build: `*`, then `!foo/*/quux` sends foo/bar/quux/t.txt and nothing else")
     func keptAgain() throws {
         let files = ["foo/bar/quux/t.txt", "foo/bar/other", "foo/x/y", "z", "Dockerfile"]
         #expect(

@@ -105,7 +105,7 @@ import Testing
         #expect(scaled.lines.map(\.taskID) == ["a"] && scaled.verdict == .converged)
     }
 
-    /// docs/scenarios.md, Updates and rollbacks, 4: a one-shot service has failed.
+    /// scenarios.md, Updates and rollbacks, 4: a one-shot service has failed.
     @Test func givesUpWhenNothingIsRestarted() {
         let once = service(.replicated(1), RestartPolicy.Condition.none)
         let failed = judge(once, [task("a", 1, .failed, on: "n1", desired: .shutdown, error: "no such image")])
@@ -144,7 +144,7 @@ import Testing
         #expect(judge(service, tasks + [next, running]).verdict == .converged)
     }
 
-    /// docs/scenarios.md, Updates and rollbacks, 4: a command that ends with 0 is restarted by default, and the wait must end.
+    /// scenarios.md, Updates and rollbacks, 4: a command that ends with 0 is restarted by default, and the wait must end.
     @Test func stopsWaitingWhenACommandKeepsExiting() {
         let service = service(.replicated(1))
         let exits = (1...3).map { task("t\($0)", 1, .complete, on: "n1", desired: .shutdown, age: Int64($0)) }
@@ -183,7 +183,7 @@ import Testing
         #expect(ConvergenceWatch.pause(after: .seconds(30), .milliseconds(250)) == .seconds(5))
     }
 
-    /// docs/scenarios.md, Updates and rollbacks, 4: a deployment that waits says why its update failed.
+    /// scenarios.md, Updates and rollbacks, 4: a deployment that waits says why its update failed.
     @Test func aFailedUpdateAdvisesTheWayBack() {
         var service = service(.replicated(3))
         service.updateStatus = UpdateStatus(state: "paused", message: "update paused")

@@ -47,7 +47,7 @@ import Testing
         #expect(await daemon.run("job", "run", "import").output == "import run 2 started\n")
     }
 
-    /// docs/scenarios.md, Jobs, 12: the listing says that the tag has moved.
+    /// scenarios.md, Jobs, 12: the listing says that the tag has moved.
     @Test func runsAreListed() async throws {
         let daemon = try StandInDaemon()
         _ = await daemon.run("job", "run", "import", "DATE=monday")

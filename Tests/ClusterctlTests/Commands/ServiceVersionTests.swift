@@ -55,7 +55,7 @@ import Testing
         #expect(await daemon.run("service", "diff", "web", "x").status == Failure.Exit.usage)
     }
 
-    /// docs/scenarios.md, Updates and rollbacks: somebody else has updated the service meanwhile.
+    /// scenarios.md, Updates and rollbacks: somebody else has updated the service meanwhile.
     @Test func aRollbackNamesVersions() async throws {
         let daemon = try await daemon()
         let back = await daemon.run("service", "rollback", "web", "--to", "2", "--from", "3", "--detach")

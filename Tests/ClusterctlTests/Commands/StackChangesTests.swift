@@ -7,7 +7,7 @@ import Testing
 @testable import Stacks
 @testable import clusterctl
 
-/// What a deployment would change. Scenarios are those of docs/scenarios.md, Compose files.
+/// What a deployment would change. Scenarios are those of scenarios.md, Compose files.
 struct StackChangesTests {
     private func stack(_ text: String) throws -> Stack {
         let sources = ProjectSources(folder: "/work") { _ in
@@ -127,7 +127,7 @@ struct StackChangesTests {
         #expect(throws: Failure.self) { try lines(text.replacing("8080-8084:5432", with: "8081-8082:5432"), taken) }
     }
 
-    /// docs/scenarios.md, Updates and rollbacks, 7: the same file is deployed twice.
+    /// scenarios.md, Updates and rollbacks, 7: the same file is deployed twice.
     @Test func anUnchangedStackHasNoChanges() throws {
         let changes = try StackChanges(try stack(Self.text), from: try state(after: try stack(Self.text)))
         #expect(changes.isEmpty)
@@ -203,7 +203,7 @@ struct StackChangesTests {
         #expect(try StackChanges(try stack(text), from: state).isEmpty)
     }
 
-    /// docs/scenarios.md, Scheduling, 12: the service was scaled to 9, and the file is deployed again.
+    /// scenarios.md, Scheduling, 12: the service was scaled to 9, and the file is deployed again.
     @Test func aServiceThatWasScaledKeepsItsReplicas() throws {
         var state = try state(after: try stack(Self.text))
         for index in state.services.indices where state.services[index].name == "shop_web" {

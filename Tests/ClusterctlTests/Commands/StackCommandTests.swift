@@ -6,7 +6,7 @@ import Testing
 
 @testable import clusterctl
 
-/// The stack commands over a real socket. Scenarios are those of docs/scenarios.md, Compose files.
+/// The stack commands over a real socket. Scenarios are those of scenarios.md, Compose files.
 @Suite(.timeLimit(.minutes(15))) struct StackCommandTests {
     private static let text = """
         services:
@@ -182,7 +182,7 @@ import Testing
         #expect(try daemon.service("shop_api").spec.taskTemplate.containerSpec?.image == "api:2")
     }
 
-    /// docs/scenarios.md, Updates and rollbacks, 4: a deployment waits, and its update is rolled back.
+    /// scenarios.md, Updates and rollbacks, 4: a deployment waits, and its update is rolled back.
     @Test func aDeploymentThatIsRolledBackFails() async throws {
         let daemon = try StandInDaemon()
         let folder = try TemporaryDirectory("stack")

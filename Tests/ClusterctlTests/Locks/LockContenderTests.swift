@@ -2,7 +2,7 @@ import Testing
 
 @testable import clusterctl
 
-/// docs/scenarios.md, Catalog, 5 and 6: a lock's holder that is cut off, and leaders that change.
+/// scenarios.md, Catalog, 5 and 6: a lock's holder that is cut off, and leaders that change.
 @Suite struct LockContenderTests {
     private static let times = LockTimes(ttl: .seconds(15))
 

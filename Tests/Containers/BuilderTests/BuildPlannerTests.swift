@@ -35,7 +35,7 @@ struct BuildPlannerTests {
     }
 
     @Test(
-        "docs/scenarios.md, Build: ENTRYPOINT alone takes the inherited CMD away; a CMD of the same stage is kept",
+        "scenarios.md, Build: ENTRYPOINT alone takes the inherited CMD away; a CMD of the same stage is kept",
         arguments: [
             ("ENTRYPOINT [\"/e\"]", nil), ("CMD [\"a\"]\nENTRYPOINT [\"/e\"]", ["a"]),
             ("ENTRYPOINT [\"/e\"]\nCMD [\"a\"]", ["a"]), ("USER app", ["serve"]),
@@ -135,7 +135,7 @@ struct BuildPlannerTests {
         #expect(try run(graph).environment.filter { $0.hasPrefix("x=") } == ["x=\(expected)"])
     }
 
-    @Test("docs/scenarios.md, Build: a proxy is there for RUN without ARG, and in neither history nor cache key")
+    @Test("scenarios.md, Build: a proxy is there for RUN without ARG, and in neither history nor cache key")
     func proxies() throws {
         let graph = try plan("FROM base\nRUN a", arguments: ["HTTP_PROXY": "http://u:p@proxy"])
         #expect(try run(graph).unnoticedEnvironment == ["HTTP_PROXY=http://u:p@proxy", "http_proxy=http://u:p@proxy"])

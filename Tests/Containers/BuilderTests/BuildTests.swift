@@ -47,7 +47,7 @@ struct BuildTests {
         }
     }
 
-    @Test("docs/scenarios.md, Build: the cache goes by the content of every source, and never by times")
+    @Test("scenarios.md, Build: the cache goes by the content of every source, and never by times")
     func contentKeys() async throws {
         try await BuildSite.with { site in
             let file = Self.base + "COPY a b ./\nRUN cat /a /b"
@@ -66,7 +66,7 @@ struct BuildTests {
         }
     }
 
-    @Test("docs/scenarios.md, Build: a file that is removed and made again is there, with and without cache")
+    @Test("scenarios.md, Build: a file that is removed and made again is there, with and without cache")
     func removedAndMadeAgain() async throws {
         try await BuildSite.with { site in
             let context = BuildSite.context(Self.base + "RUN echo x >/t\nRUN rm /t\nRUN echo x >/t\n")
@@ -77,7 +77,7 @@ struct BuildTests {
         }
     }
 
-    @Test("docs/scenarios.md, Build: 04755 and 1777 survive COPY --from, the cache and the layer; owners are kept")
+    @Test("scenarios.md, Build: 04755 and 1777 survive COPY --from, the cache and the layer; owners are kept")
     func modes() async throws {
         try await BuildSite.with { site in
             let file = """
@@ -95,7 +95,7 @@ struct BuildTests {
         }
     }
 
-    @Test("docs/scenarios.md, Build: COPY into another's directory: the files are root's, the directory stays as it is")
+    @Test("scenarios.md, Build: COPY into another's directory: the files are root's, the directory stays as it is")
     func owners() async throws {
         try await BuildSite.with { site in
             let file =
@@ -121,7 +121,7 @@ struct BuildTests {
         }
     }
 
-    @Test("docs/scenarios.md, Build: WORKDIR makes a directory that belongs to USER")
+    @Test("scenarios.md, Build: WORKDIR makes a directory that belongs to USER")
     func workingDirectory() async throws {
         try await BuildSite.with { site in
             let (image, _) = try await site.made(
@@ -134,7 +134,7 @@ struct BuildTests {
         }
     }
 
-    @Test("docs/scenarios.md, Build: files below a link of the base land where it leads; no step replaces it")
+    @Test("scenarios.md, Build: files below a link of the base land where it leads; no step replaces it")
     func links() async throws {
         try await BuildSite.with { site in
             let file =
@@ -161,7 +161,7 @@ struct BuildTests {
         }
     }
 
-    @Test("docs/scenarios.md, Build: a sparse file of 200 GB takes neither time nor space")
+    @Test("scenarios.md, Build: a sparse file of 200 GB takes neither time nor space")
     func sparse() async throws {
         try await BuildSite.with { site in
             let file = Self.base + "RUN dd if=/dev/zero of=/log bs=1 count=1 seek=200G 2>/dev/null && echo end >>/log"
@@ -174,7 +174,7 @@ struct BuildTests {
         }
     }
 
-    @Test("docs/scenarios.md, Build: another proxy still finds the step in the cache")
+    @Test("scenarios.md, Build: another proxy still finds the step in the cache")
     func proxies() async throws {
         try await BuildSite.with { site in
             let context = BuildSite.context(Self.base + "RUN echo proxy=$HTTP_PROXY >/p")
@@ -185,7 +185,7 @@ struct BuildTests {
         }
     }
 
-    @Test("docs/scenarios.md, Build: what is written to a VOLUME is in the image and in a fresh volume")
+    @Test("scenarios.md, Build: what is written to a VOLUME is in the image and in a fresh volume")
     func volumes() async throws {
         try await BuildSite.with { site in
             let file = Self.base + "VOLUME /data\nRUN touch /data/x\nCOPY y /data/\n"
@@ -195,7 +195,7 @@ struct BuildTests {
     }
 
     @Test(
-        "docs/scenarios.md, Build: a client that leaves stops the step; the next build begins after the last finished one"
+        "scenarios.md, Build: a client that leaves stops the step; the next build begins after the last finished one"
     )
     func cancellation() async throws {
         try await BuildSite.with { site in
@@ -239,7 +239,7 @@ struct BuildTests {
         }
     }
 
-    @Test("docs/scenarios.md, Build: a context is used whole, but for a Dockerfile that .dockerignore names")
+    @Test("scenarios.md, Build: a context is used whole, but for a Dockerfile that .dockerignore names")
     func wholeContext() async throws {
         try await BuildSite.with { site in
             let context = BuildSite.context(Self.base + "COPY . /c/") {

@@ -14,7 +14,7 @@ import Testing
 struct StepMountsTests {
     private static let base = "FROM \(TestImage.tag)\n"
 
-    @Test("docs/scenarios.md, Build: RUN leaves no trace of resolv.conf, hosts and hostname, nor of its mounts")
+    @Test("scenarios.md, Build: RUN leaves no trace of resolv.conf, hosts and hostname, nor of its mounts")
     func stubs() async throws {
         try await BuildSite.with { site in
             let file = """
@@ -50,7 +50,7 @@ struct StepMountsTests {
         return text.split(whereSeparator: \.isWhitespace).filter { $0.hasPrefix("/") }.map(String.init)
     }
 
-    @Test("docs/scenarios.md, Build: a secret is in the step that mounts it, and nowhere else")
+    @Test("scenarios.md, Build: a secret is in the step that mounts it, and nowhere else")
     func secrets() async throws {
         try await BuildSite.with { site in
             let value = "value-\(Identifier.random())"

@@ -78,7 +78,7 @@ struct ArchiveTests {
         """
 
     @Test(
-        "docs/scenarios.md, Containers and exec: cp resolves links inside the container's root, running and stopped",
+        "scenarios.md, Containers and exec: cp resolves links inside the container's root, running and stopped",
         arguments: [true, false])
     func paths(isRunning: Bool) async throws {
         let site = try await open()

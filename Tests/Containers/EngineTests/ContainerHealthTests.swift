@@ -45,7 +45,7 @@ import Testing
         #expect(health.status == .starting && health.failures == 10)
     }
 
-    /// docs/scenarios.md, Health and restart: `start-period 30s`, `retries 3`.
+    /// scenarios.md, Health and restart: `start-period 30s`, `retries 3`.
     @Test func failuresCountAfterTheStartPeriodOrTheFirstSuccess() {
         let settings = HealthCheck(startPeriod: 30_000_000_000, retries: 3)
         var health = ContainerHealth()
@@ -63,7 +63,7 @@ import Testing
         #expect(health.status == .healthy && health.failures == 0)
         for second in 30...32 { late.take(check(1, at: Int64(second)), of: settings, startedAt: start) }
         #expect(late.status == .unhealthy)
-        // docs/scenarios.md, Health and restart: an unhealthy container is restarted.
+        // scenarios.md, Health and restart: an unhealthy container is restarted.
         let next = ContainerHealth(after: late)
         #expect(next.status == .starting && next.failures == 0 && next.checks == late.checks)
     }

@@ -9,7 +9,7 @@ import Testing
 
 @Suite(.timeLimit(.minutes(15)))
 struct DetachScannerTests {
-    /// docs/scenarios.md, Containers and exec: one Ctrl-P in a shell under `run -it` → it reaches the shell within 0.5 s, and Ctrl-P
+    /// scenarios.md, Containers and exec: one Ctrl-P in a shell under `run -it` → it reaches the shell within 0.5 s, and Ctrl-P
     /// Ctrl-Q still detaches.
     @Test("one Ctrl-P reaches the program within half a second, and both keys detach")
     func patience() async throws {

@@ -22,7 +22,7 @@ import Testing
         }
     }
 
-    /// docs/scenarios.md, Logs and streams: 300 events.
+    /// scenarios.md, Logs and streams: 300 events.
     @Test func theNewestAreReplayedInOrderWhenTheyAreAskedFor() async throws {
         let events = EngineEvents(time: SystemTime())
         for number in 0..<300 {
@@ -41,7 +41,7 @@ import Testing
         }
     }
 
-    /// docs/scenarios.md, Logs and streams: a client that does not read blocks neither the engine nor other clients.
+    /// scenarios.md, Logs and streams: a client that does not read blocks neither the engine nor other clients.
     @Test func slowEventListenerIsDisconnected() async throws {
         let events = EngineEvents(time: SystemTime())
         let (_, slow) = events.listen()

@@ -6,7 +6,7 @@ import Testing
 
 @testable import Engine
 
-/// Processes beside a container's first one. The scenarios are those of docs/scenarios.md, Containers and exec.
+/// Processes beside a container's first one. The scenarios are those of scenarios.md, Containers and exec.
 @Suite(.enabled(if: canRunContainers), .timeLimit(.minutes(15)))
 struct ExecTests {
     private func text(_ result: ContainerEngine.CommandResult) -> String {

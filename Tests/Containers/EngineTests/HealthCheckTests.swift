@@ -29,7 +29,7 @@ struct HealthCheckTests {
         try #require(try await node.engine.record(id).health)
     }
 
-    /// docs/scenarios.md, Health and restart: an unhealthy container is restarted; a check that prints 1 MB.
+    /// scenarios.md, Health and restart: an unhealthy container is restarted; a check that prints 1 MB.
     @Test func healthFollowsTheChecksAndBeginsAgainWithARestart() async throws {
         let node = try await TestNode.open(try TestFolder())
         let check = "head -c 1000000 /dev/zero | tr '\\0' x; test -e /up && test ! -e /ill"
@@ -55,7 +55,7 @@ struct HealthCheckTests {
         await node.close()
     }
 
-    /// docs/scenarios.md, Health and restart: a check that takes too long is killed with its children.
+    /// scenarios.md, Health and restart: a check that takes too long is killed with its children.
     @Test func aCheckThatTakesTooLongIsKilledWithItsChildren() async throws {
         let node = try await TestNode.open(try TestFolder())
         let id = try await node.run(
@@ -74,7 +74,7 @@ struct HealthCheckTests {
         await node.close()
     }
 
-    /// docs/scenarios.md, Health and restart: `docker stop` on a program that takes its time; a paused container is not checked.
+    /// scenarios.md, Health and restart: `docker stop` on a program that takes its time; a paused container is not checked.
     @Test func pausedOrStoppingContainerIsNotChecked() async throws {
         let clock = HandClock()
         let node = try await TestNode.open(try TestFolder(), time: clock)

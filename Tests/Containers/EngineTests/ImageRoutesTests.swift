@@ -77,7 +77,7 @@ struct ImageRoutesTests {
         }
     }
 
-    /// docs/scenarios.md, Images and registries, 14: `system df` counts a shared layer once, RECLAIMABLE equals what `system prune -a` then frees.
+    /// scenarios.md, Images and registries, 14: `system df` counts a shared layer once, RECLAIMABLE equals what `system prune -a` then frees.
     @Test("what is reclaimable is what a removal of unused images frees")
     func usageAddsUp() async throws {
         try await withRoutes { node, router in

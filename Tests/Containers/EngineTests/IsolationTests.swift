@@ -35,7 +35,7 @@ struct IsolationTests {
         await node.close()
     }
 
-    /// docs/scenarios.md, Containers and exec: `run --group-add 1234`, then `id -G`.
+    /// scenarios.md, Containers and exec: `run --group-add 1234`, then `id -G`.
     @Test func groupsAreThePrimaryOneTheImagesAndTheAddedOnes() async throws {
         try await withNode { node in
             #expect(try await output(node, "grep Groups /proc/self/status") == ["0"].map { "Groups:\t\($0) " })
@@ -59,7 +59,7 @@ struct IsolationTests {
         }
     }
 
-    /// docs/scenarios.md, Containers and exec: the engine's unit has `LimitNOFILE=infinity`.
+    /// scenarios.md, Containers and exec: the engine's unit has `LimitNOFILE=infinity`.
     @Test func openFilesAreLimitedWhateverTheDaemonMayOpen() async throws {
         #expect(ResourceLimits.openFiles(own: .max) == .init(type: "RLIMIT_NOFILE", soft: 1_024, hard: 524_288))
         #expect(ResourceLimits.openFiles(own: 4_096).hard == 4_096)
@@ -89,7 +89,7 @@ struct IsolationTests {
         }
     }
 
-    /// docs/scenarios.md, Containers and exec: `run -w /proc/self/fd/7`.
+    /// scenarios.md, Containers and exec: `run -w /proc/self/fd/7`.
     @Test func noDescriptorOfTheHostIsInAContainer() async throws {
         try await withNode { node in
             let script = "for n in 3 4 5 6 7 8 9 10 11; do [ ! -L /proc/1/fd/$n ] || echo $n; done; echo done"

@@ -5,7 +5,7 @@ import Testing
 @testable import Engine
 
 struct LogWriterTests {
-    /// docs/scenarios.md, Logs and streams: one line of 17,000 characters → one line in `docker logs`, with `-t` one timestamp.
+    /// scenarios.md, Logs and streams: one line of 17,000 characters → one line in `docker logs`, with `-t` one timestamp.
     @Test("a line that comes in parts has one timestamp, also when the other stream writes between them")
     func parts() {
         func line(_ stream: LogStream, _ text: String, isPartial: Bool = false) -> ContainerLogLine {

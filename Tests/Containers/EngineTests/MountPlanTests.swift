@@ -55,7 +55,7 @@ struct MountPlanTests {
         #expect(error?.message == "Duplicate mount point: /x")
     }
 
-    @Test("docs/scenarios.md, Volumes: a mount above an image's volume gives a warning that names both")
+    @Test("scenarios.md, Volumes: a mount above an image's volume gives a warning that names both")
     func hiddenVolume() throws {
         let asked = [try MountText.parse("pg:/var/lib/postgresql")]
         let mounts = try plan(image: ["/var/lib/postgresql/data"]).mounts(asked: asked)
@@ -76,7 +76,7 @@ struct MountPlanTests {
         #expect(mounts.map(\.source) == ["two", "/h"])
     }
 
-    @Test("docs/scenarios.md, Volumes: parents are mounted before children, whatever order they are given in")
+    @Test("scenarios.md, Volumes: parents are mounted before children, whatever order they are given in")
     func order() {
         let mounts = ["/config/c.json", "/a/b/c", "/config", "/a"].map {
             RuntimeConfiguration.Mount(destination: $0, type: "bind", source: "/", options: [])

@@ -2,7 +2,7 @@ import Testing
 
 @testable import Engine
 
-/// docs/scenarios.md, Logs and streams: an attached client slows a program only after about 1 MB of buffer, and no longer once it is gone.
+/// scenarios.md, Logs and streams: an attached client slows a program only after about 1 MB of buffer, and no longer once it is gone.
 @Suite(.timeLimit(.minutes(15)))
 struct OutputBufferTests {
     private static let piece = [UInt8](repeating: 7, count: OutputBuffer.limit / 2)

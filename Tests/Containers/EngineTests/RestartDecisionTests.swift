@@ -16,7 +16,7 @@ import Testing
         }
     }
 
-    /// docs/scenarios.md, Health and restart: `--restart always` on `exit 1`.
+    /// scenarios.md, Health and restart: `--restart always` on `exit 1`.
     @Test func delaysDoubleUpToAMinuteAndBeginAnewAfterALongRun() {
         let expected: [Duration] = [
             .milliseconds(100), .milliseconds(200), .milliseconds(400), .milliseconds(800), .milliseconds(1_600),

@@ -65,7 +65,7 @@ struct RestartTests {
         await node.close()
     }
 
-    /// docs/scenarios.md, Health and restart: `docker stop` or `rm -f` during such a delay.
+    /// scenarios.md, Health and restart: `docker stop` or `rm -f` during such a delay.
     @Test func stopAndRemovalDuringTheDelayEndIt() async throws {
         let clock = HandClock()
         let node = try await TestNode.open(try TestFolder(), time: clock)
@@ -94,7 +94,7 @@ struct RestartTests {
         await node.close()
     }
 
-    /// docs/scenarios.md, Health and restart: `kill -s HUP` to reload, a crash an hour later.
+    /// scenarios.md, Health and restart: `kill -s HUP` to reload, a crash an hour later.
     @Test func onlyTheStopSignalAndKillEndThePolicy() async throws {
         let node = try await TestNode.open(try TestFolder())
         let script = "trap 'echo reload' HUP; trap 'exit 9' USR1; echo up; while :; do sleep 0.02; done"
@@ -129,7 +129,7 @@ struct RestartTests {
         await node.close()
     }
 
-    /// docs/scenarios.md, Containers and exec: `run --rm` while a client waits; a command that is not there.
+    /// scenarios.md, Containers and exec: `run --rm` while a client waits; a command that is not there.
     @Test func selfRemovingContainerReportsItsExitCode() async throws {
         let node = try await TestNode.open(try TestFolder())
         let id = try await node.engine.create(specification(node, "exit 6", removesItself: true)).id

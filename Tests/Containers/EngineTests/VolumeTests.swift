@@ -6,7 +6,7 @@ import Testing
 
 @testable import Engine
 
-/// Volumes with real containers. The rows are those of docs/scenarios.md, Volumes.
+/// Volumes with real containers. The rows are those of scenarios.md, Volumes.
 @Suite(.enabled(if: canRunContainers), .timeLimit(.minutes(15)))
 struct VolumeTests {
     private func mount(_ text: String) throws -> ContainerMount { try MountText.parse(text) }

@@ -32,7 +32,7 @@ struct GarbageTests {
         return try store.content.write(manifest.bytes)
     }
 
-    /// docs/scenarios.md, Images and registries, 9: `image prune -f` in a loop while 10 pulls and a build run.
+    /// scenarios.md, Images and registries, 9: `image prune -f` in a loop while 10 pulls and a build run.
     @Test("pulls succeed while images are pruned all the time")
     func pruningBesidePulls() async throws {
         try await withStore { store, _ in
@@ -63,7 +63,7 @@ struct GarbageTests {
         }
     }
 
-    /// docs/scenarios.md, Images and registries, 1: the last layer arrives damaged; the next pull downloads only the missing one.
+    /// scenarios.md, Images and registries, 1: the last layer arrives damaged; the next pull downloads only the missing one.
     @Test("what a failed pull brought stays for the next one, until it is pruned or a day old")
     func failedPull() async throws {
         try await withStore { store, folder in

@@ -25,7 +25,7 @@ struct ImageArchiveTests {
         return try await store.load(archive: path)
     }
 
-    /// docs/scenarios.md, Images and registries, 12: `save a:1 b:1`, then `load` where `a:1` already names another image.
+    /// scenarios.md, Images and registries, 12: `save a:1 b:1`, then `load` where `a:1` already names another image.
     @Test("a saved image gets its names back, and the image that had them stays without")
     func displacedNames() async throws {
         try await withStore { store, folder in

@@ -102,7 +102,7 @@ struct LayerTests {
         }
     }
 
-    /// docs/scenarios.md, Images and registries, 7: `dir/.wh..wh..opq` listed after new files of `dir`.
+    /// scenarios.md, Images and registries, 7: `dir/.wh..wh..opq` listed after new files of `dir`.
     @Test(
         "whiteouts hide lower layers only, in whatever order the archive has them",
         arguments: [
@@ -204,7 +204,7 @@ struct LayerTests {
         }
     }
 
-    /// docs/scenarios.md, Images and registries, 13: `/bin/ping` carries `cap_net_raw`; a sparse `/var/log/lastlog` of hundreds of GB.
+    /// scenarios.md, Images and registries, 13: `/bin/ping` carries `cap_net_raw`; a sparse `/var/log/lastlog` of hundreds of GB.
     @Test("capabilities and holes of files are kept")
     func capabilitiesAndHoles() async throws {
         // struct vfs_cap_data, version 2 with the effective bit: cap_net_raw (13).

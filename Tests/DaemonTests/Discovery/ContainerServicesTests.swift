@@ -4,7 +4,7 @@ import Testing
 
 @testable import Daemon
 
-/// docs/scenarios.md, Catalog, 2: the rules of Registrator.
+/// scenarios.md, Catalog, 2: the rules of Registrator.
 @Suite struct ContainerServicesTests {
     private func registrations(
         _ environment: [String] = [], _ labels: [String: String] = [:], ports: [(UInt16, UInt16)]

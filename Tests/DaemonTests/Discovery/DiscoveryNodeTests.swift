@@ -123,7 +123,7 @@ import Testing
         }
     }
 
-    /// docs/scenarios.md, DNS, 14: a service whose instances are all critical exists, but has no addresses.
+    /// scenarios.md, DNS, 14: a service whose instances are all critical exists, but has no addresses.
     @Test func criticalInstancesAreLeftOut() async throws {
         let loop = try EventLoop(name: "test", time: HandClock())
         defer { loop.stop() }

@@ -8,7 +8,7 @@ import Testing
 @testable import ManagerTestSupport
 @testable import Planning
 
-/// docs/scenarios.md, Jobs: runs with parameters, and what is remembered of runs.
+/// scenarios.md, Jobs: runs with parameters, and what is remembered of runs.
 @Suite(.timeLimit(.minutes(10)), .besideOthers) struct JobRunTests {
     private func world(
         _ mode: ServiceMode = .replicatedJob(total: 2, atOnce: 2), labels: [String: String]? = nil,

@@ -4,7 +4,7 @@ import Testing
 @testable import ManagerTestSupport
 @testable import Planning
 
-/// docs/scenarios.md, Jobs: when a scheduled job is due.
+/// scenarios.md, Jobs: when a scheduled job is due.
 struct JobScheduleTests {
     private func next(_ text: String, _ count: Int = 1, after start: String, zone: String = "UTC") throws -> [String] {
         let schedule = try JobSchedule(text, in: .named(zone))

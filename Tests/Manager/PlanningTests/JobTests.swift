@@ -8,7 +8,7 @@ import Testing
 @testable import ManagerTestSupport
 @testable import Planning
 
-/// docs/scenarios.md, Jobs: tasks that run to their end, over the simulated world.
+/// scenarios.md, Jobs: tasks that run to their end, over the simulated world.
 @Suite(.timeLimit(.minutes(10)), .besideOthers) struct JobTests {
     private func world(
         _ mode: ServiceMode, _ restart: RestartPolicy? = nil, labels: [String: String]? = nil, nodes: Int = 3,

@@ -9,7 +9,7 @@ import Testing
 
 /// What proxies read of a service's networks.
 @Suite(.timeLimit(.minutes(15))) struct ServiceNetworksTests {
-    /// docs/scenarios.md, What scrapers and proxies expect, 13: a proxy takes the first network that it shares with the service.
+    /// scenarios.md, What scrapers and proxies expect, 13: a proxy takes the first network that it shares with the service.
     @Test func networksAreInTheListAndKeepTheirOrder() throws {
         var world = try World(seed: 13, nodes: 2)
         let now = world.now

@@ -5,7 +5,7 @@ import Testing
 
 @testable import Overlay
 
-/// docs/scenarios.md, Node networks and ports: bridges and the rest of the host.
+/// scenarios.md, Node networks and ports: bridges and the rest of the host.
 @Suite(
     .enabled(if: Probe.canCreateNetworkNamespaces, "needs root and network namespaces"), .timeLimit(.minutes(15)))
 struct BridgeHostTests {

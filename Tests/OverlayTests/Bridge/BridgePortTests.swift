@@ -5,7 +5,7 @@ import Testing
 
 @testable import Overlay
 
-/// docs/scenarios.md, Node networks and ports: what is published, to whom, and what becomes of it.
+/// scenarios.md, Node networks and ports: what is published, to whom, and what becomes of it.
 @Suite(
     .enabled(if: Probe.canCreateNetworkNamespaces, "needs root and network namespaces"), .timeLimit(.minutes(15)))
 struct BridgePortTests {

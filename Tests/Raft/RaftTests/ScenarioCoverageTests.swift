@@ -1,7 +1,7 @@
 import Foundation
 import Testing
 
-/// docs/scenarios.md says which test shows which row; the tests say it too.
+/// scenarios.md says which test shows which row; the tests say it too.
 @Suite struct ScenarioCoverageTests {
     private struct Row: Sendable, CustomTestStringConvertible {
         let number: Int
@@ -12,7 +12,7 @@ import Testing
     private static let folder = URL(filePath: #filePath).deletingLastPathComponent()
 
     private static let rows: [Row] = {
-        let page = folder.appending(path: "../../../docs/scenarios.md").standardizedFileURL
+        let page = folder.appending(path: "../../scenarios.md").standardizedFileURL
         let text = (try? String(contentsOf: page, encoding: .utf8)) ?? ""
         // The other tables of the page count their own rows.
         let section = text.components(separatedBy: "\n## ").first { $0.hasPrefix("Raft and storage\n") } ?? ""

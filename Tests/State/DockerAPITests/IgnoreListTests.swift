@@ -9,7 +9,7 @@ struct IgnoreListTests {
     }
 
     @Test(
-        "docs/scenarios.md, Build: `*`, then `!foo/*/quux` keeps foo/bar/quux/t.txt: the last line that matches decides"
+        "scenarios.md, Build: `*`, then `!foo/*/quux` keeps foo/bar/quux/t.txt: the last line that matches decides"
     )
     func lastLineDecides() throws {
         let paths = ["foo/bar/quux/t.txt", "foo/bar/other", "quux/t.txt", "foo/quux/t.txt"]

@@ -7,7 +7,7 @@ import Testing
 
 @testable import Engine
 
-/// docs/scenarios.md, "Images and registries", row 5: what fails before the first line is an error of its own, later the last line.
+/// scenarios.md, "Images and registries", row 5: what fails before the first line is an error of its own, later the last line.
 @Suite(.timeLimit(.minutes(15))) struct ProgressFeedTests {
     private func lines(_ response: HTTPResponse) async throws -> [String] {
         String(decoding: try await response.body.collect(upTo: 1 << 20), as: UTF8.self).split(

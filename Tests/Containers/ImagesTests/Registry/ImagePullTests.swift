@@ -9,7 +9,7 @@ import Testing
 
 @testable import Images
 
-/// Pulls from a registry on loopback. The rows that are named stand in docs/scenarios.md, "Images and registries".
+/// Pulls from a registry on loopback. The rows that are named stand in scenarios.md, "Images and registries".
 @Suite(.enabled(if: Probe.isRoot), .timeLimit(.minutes(15)))
 struct ImagePullTests {
     let registry: MockRegistry

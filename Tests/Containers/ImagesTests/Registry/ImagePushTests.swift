@@ -8,7 +8,7 @@ import Testing
 
 @testable import Images
 
-/// Pushes to a registry on loopback. The rows that are named stand in docs/scenarios.md, "Images and registries".
+/// Pushes to a registry on loopback. The rows that are named stand in scenarios.md, "Images and registries".
 @Suite(.enabled(if: Probe.isRoot), .timeLimit(.minutes(15)))
 struct ImagePushTests {
     private let registry: MockRegistry

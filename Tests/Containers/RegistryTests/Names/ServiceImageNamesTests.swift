@@ -88,7 +88,7 @@ import Testing
         #expect(warnings.first?.contains("clusterctl image load") == true)
     }
 
-    /// docs/scenarios.md, Updates and rollbacks, 8: the service keeps its digest. Its nodes have the image, but not under the tag.
+    /// scenarios.md, Updates and rollbacks, 8: the service keeps its digest. Its nodes have the image, but not under the tag.
     @Test func aServiceKeepsItsImageWhereTheRegistryHasNone() async throws {
         let (image, warnings, _) = try await Self.deploy({ "\($0)/app:1" }, isUpdate: true)
         #expect(image?.hasSuffix("/app:1" + Self.former) == true && warnings.count == 1)

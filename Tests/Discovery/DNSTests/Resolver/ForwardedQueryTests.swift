@@ -88,7 +88,7 @@ struct ForwardedQueryTests {
         #expect(UpstreamServers(resolvConf: "options timeout:99999999999999999999 attempts:-3").patience.attempts == 1)
     }
 
-    /// docs/scenarios.md, Node networks and ports: later a VPN changes the DNS servers, running containers ask the new ones.
+    /// scenarios.md, Node networks and ports: later a VPN changes the DNS servers, running containers ask the new ones.
     @Test func serversThatChangeAreNoticed() async throws {
         let directory = try TemporaryDirectory("upstreams")
         let file = directory.file("resolv.conf")

@@ -4,7 +4,7 @@ import Testing
 
 @testable import DNS
 
-/// The rows are those of docs/scenarios.md, DNS.
+/// The rows are those of scenarios.md, DNS.
 struct DirectoryResponderTests {
     /// A responder and the directory behind it.
     final class Bed {

@@ -6,7 +6,7 @@ import Testing
 
 @testable import DNS
 
-/// Real sockets of the loopback. The rows are those of docs/scenarios.md, DNS.
+/// Real sockets of the loopback. The rows are those of scenarios.md, DNS.
 struct NameServerTests {
     static func address(_ text: String) throws -> IPv4Address { try #require(IPv4Address(text)) }
 

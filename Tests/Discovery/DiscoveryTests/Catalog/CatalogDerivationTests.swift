@@ -187,7 +187,7 @@ import Testing
         await running.value
     }
 
-    /// docs/scenarios.md, Catalog, 3.
+    /// scenarios.md, Catalog, 3.
     @Test func aTaskIsGoneOnceItIsToStop() async throws {
         let member = try LoneMember()
         let service = makeService("s", "web")
@@ -202,7 +202,7 @@ import Testing
         #expect(task.status.state == .running && Self.scratch(member.store).services.isEmpty)
     }
 
-    /// docs/scenarios.md, Catalog, 8.
+    /// scenarios.md, Catalog, 8.
     @Test func aMachineMadeAnewHasTheNameOnceTheOldOneIsDown() async throws {
         let member = try LoneMember()
         try await member.put(makeNode("old1", "host1", createdAt: 1))
@@ -231,7 +231,7 @@ import Testing
         }
     }
 
-    /// docs/scenarios.md, DNS, 14: a critical check on the node itself.
+    /// scenarios.md, DNS, 14: a critical check on the node itself.
     @Test func instancesOnADownNodeAreCritical() async throws {
         let member = try LoneMember()
         let service = makeService("s", "web")

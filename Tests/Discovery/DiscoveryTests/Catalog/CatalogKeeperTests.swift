@@ -20,7 +20,7 @@ import Testing
         keeper.apply([.put(.service(CatalogService(node: "n", id: name, name: name, port: port)))], at: revision)
     }
 
-    /// docs/scenarios.md, Catalog, 4.
+    /// scenarios.md, Catalog, 4.
     @Test func onlyThoseAreWokenWhoseTopicChanged() async throws {
         defer { loop.stop() }
         put("web", at: 5)
@@ -70,7 +70,7 @@ import Testing
         }
     }
 
-    /// docs/scenarios.md, Catalog, 4: a restore from an older snapshot.
+    /// scenarios.md, Catalog, 4: a restore from an older snapshot.
     @Test func anOlderCatalogWakesEverybodyWithItsIndex() async throws {
         defer { loop.stop() }
         put("web", at: 50)

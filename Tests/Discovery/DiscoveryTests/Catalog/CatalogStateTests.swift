@@ -48,7 +48,7 @@ import Testing
         #expect(state.count == 0)
     }
 
-    /// docs/scenarios.md, Catalog, 8.
+    /// scenarios.md, Catalog, 8.
     @Test func aNodeWithANewNameLeavesNothingUnderTheOldOne() async throws {
         _ = try await propose(
             .put(.node(CatalogNode(id: "1", name: "old", address: "192.0.2.1"))),

@@ -108,7 +108,7 @@ import Testing
         #expect(Set(catalog.checks(in: nil)) == model.allChecks { _ in true })
     }
 
-    /// docs/scenarios.md, Catalog, 4.
+    /// scenarios.md, Catalog, 4.
     @Test func changesOfOtherServicesAreNoneOfThisOne() {
         var catalog = Catalog()
         #expect(catalog.index(of: .service("web")) == 1, "at least 1 for an unknown name")

@@ -40,7 +40,7 @@ import Testing
         }
     }
 
-    /// docs/scenarios.md, Catalog, 8.
+    /// scenarios.md, Catalog, 8.
     @Test func aMembersNameIsItsOwn() async throws {
         try await withWriter { member, keeper, writer in
             try await writer.write([.put(.node(CatalogNode(name: "host1", address: "192.0.2.9")))])

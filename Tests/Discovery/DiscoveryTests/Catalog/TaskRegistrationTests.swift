@@ -50,7 +50,7 @@ import Testing
         #expect(instances(of: task, service).isEmpty)
     }
 
-    /// docs/scenarios.md, Catalog, 2.
+    /// scenarios.md, Catalog, 2.
     @Test(
         arguments: [
             ([], ["web-80", "web-443"]), (["SERVICE_NAME=site"], ["site-80", "site-443"]),

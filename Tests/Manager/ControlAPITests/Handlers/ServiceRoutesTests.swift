@@ -66,7 +66,7 @@ import Testing
         }
     }
 
-    /// docs/scenarios.md, Updates and rollbacks, 8, and Jobs, 12: all tasks and runs use the digest of the deployment.
+    /// scenarios.md, Updates and rollbacks, 8, and Jobs, 12: all tasks and runs use the digest of the deployment.
     @Test func aServicesImageGetsItsDigestAtDeploy() async throws {
         try await TestAPI.run { api in
             func image(_ id: String) -> String? {

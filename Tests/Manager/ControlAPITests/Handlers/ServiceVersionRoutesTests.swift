@@ -75,7 +75,7 @@ import Testing
             #expect(service.updateStatus?.state == "rollback_started")
             #expect(try await versions(api).last?.reason == "rollback to 1")
 
-            // docs/scenarios.md, Updates and rollbacks: refused if the service has moved on.
+            // scenarios.md, Updates and rollbacks: refused if the service has moved on.
             let late = try await api.call(.post, path, query: seen + [("to", "2")])
             #expect(late.status == 500 && late.text.contains("out of sequence"))
             for (number, status, text) in [
@@ -102,7 +102,7 @@ import Testing
         }
     }
 
-    /// docs/scenarios.md, Updates and rollbacks: both configurations keep their own values.
+    /// scenarios.md, Updates and rollbacks: both configurations keep their own values.
     @Test func updateAndRollbackAreSetApart() async throws {
         try await run { api in
             let id = try await api.create(

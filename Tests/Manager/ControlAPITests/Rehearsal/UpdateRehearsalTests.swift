@@ -21,7 +21,7 @@ import Testing
         ).plan()
     }
 
-    /// docs/scenarios.md, Updates and rollbacks: the same settings again.
+    /// scenarios.md, Updates and rollbacks: the same settings again.
     @Test func anUnchangedServiceHasNothingToDo() throws {
         let web = try UpdatedService()
         let plan = try plan(web) { $0.taskTemplate.forceUpdate = 0 }

@@ -2,7 +2,7 @@ import Testing
 
 @testable import Dispatcher
 
-/// docs/scenarios.md, Updates and rollbacks, 5: a task leaves load balancing before it gets its stop signal.
+/// scenarios.md, Updates and rollbacks, 5: a task leaves load balancing before it gets its stop signal.
 @Suite struct DrainPauseTests {
     @Test func aTaskIsHeldUntilAllNodesHaveHeardOfItAndALittleLonger() {
         var drain = DrainPause()

@@ -45,7 +45,7 @@ import Testing
         #expect(service.scaling?.decisions.first?.from == 2 && service.specBase == ObjectVersion())
     }
 
-    /// docs/scenarios.md, Updates and rollbacks, 14: a change of the number waits for an update under way.
+    /// scenarios.md, Updates and rollbacks, 14: a change of the number waits for an update under way.
     @Test func anUpdateUnderWayIsWaitedFor() async throws {
         let (cluster, loop) = try await cluster(2)
         try await cluster.change(Service.self, "web") { $0.updateStatus = UpdateStatus(state: "updating") }

@@ -7,7 +7,7 @@ import Testing
 @testable import ManagerTestSupport
 @testable import Planning
 
-/// docs/scenarios.md, Scheduling: tasks of much higher priority get their place, and others wait.
+/// scenarios.md, Scheduling: tasks of much higher priority get their place, and others wait.
 @Suite(.timeLimit(.minutes(10)), .besideOthers) struct DisplacementTests {
     private static let high = ["martlet.priority": "75"]
 

@@ -9,7 +9,7 @@ import Testing
 @testable import ManagerTestSupport
 @testable import Planning
 
-/// docs/scenarios.md, Scheduling: moves to other nodes.
+/// scenarios.md, Scheduling: moves to other nodes.
 @Suite(.timeLimit(.minutes(10)), .besideOthers) struct RebalanceTests {
     /// Begins the moves that are planned, as the API does.
     private func begin(_ world: inout World) throws -> [TaskMove] {

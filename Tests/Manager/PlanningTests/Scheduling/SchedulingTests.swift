@@ -8,7 +8,7 @@ import Testing
 @testable import ManagerTestSupport
 @testable import Planning
 
-/// docs/scenarios.md, Scheduling, over the simulated world.
+/// scenarios.md, Scheduling, over the simulated world.
 @Suite(.timeLimit(.minutes(10)), .besideOthers) struct SchedulingTests {
     /// portainer #2260, classicswarm #977, #2166
     @Test func theStatusCountsTheCausesAndNamesTheRules() throws {

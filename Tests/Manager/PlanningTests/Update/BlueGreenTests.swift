@@ -21,7 +21,7 @@ import Testing
         #expect(web.answering == Self.old || web.answering == Self.new)
     }
 
-    /// docs/scenarios.md, Updates and rollbacks, 5: no request is lost in an update.
+    /// scenarios.md, Updates and rollbacks, 5: no request is lost in an update.
     @Test(arguments: [ServiceMode.replicated(3), .global]) func requestsMoveAtOnce(mode: ServiceMode) throws {
         var web = try web(mode)
         let former = Set(web.world.running("web").map(\.id))

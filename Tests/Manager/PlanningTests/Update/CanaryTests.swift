@@ -91,7 +91,7 @@ import Testing
         #expect(web.images == ["bb:2", "bb:2"])
     }
 
-    /// docs/scenarios.md, Updates and rollbacks: a canary was healthy and dies before its promotion.
+    /// scenarios.md, Updates and rollbacks: a canary was healthy and dies before its promotion.
     @Test func canariesThatDiedAreNotPromoted() throws {
         var web = try web(2, replicas: 4)
         try web.deploy("bb:2")
@@ -155,7 +155,7 @@ import Testing
         #expect(web.images == ["bb:2", "bb:2", "bb:3"])
     }
 
-    /// docs/scenarios.md, Updates and rollbacks, 14: the number of replicas changes during a canary deployment.
+    /// scenarios.md, Updates and rollbacks, 14: the number of replicas changes during a canary deployment.
     @Test func scalingKeepsTheCanaries() throws {
         var web = try web()
         try web.deploy("bb:2")

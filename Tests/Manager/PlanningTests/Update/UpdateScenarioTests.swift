@@ -8,7 +8,7 @@ import Testing
 @testable import ManagerTestSupport
 @testable import Planning
 
-/// Failures that other systems had: rows of docs/scenarios.md, Updates and rollbacks.
+/// Failures that other systems had: rows of scenarios.md, Updates and rollbacks.
 @Suite(.timeLimit(.minutes(10)), .besideOthers) struct UpdateScenarioTests {
     @Test func aVersionThatNeverStartsTouchesNoOldTaskWhereNewOnesStartFirst() throws {
         var web = try UpdatedService(

@@ -60,7 +60,7 @@ struct EnvironmentFileTests {
         #expect(try values("A:B=1", isRaw: true) == ["A:B": "1"])
     }
 
-    /// docs/scenarios.md, Compose files, 3: dollar signs in a password.
+    /// scenarios.md, Compose files, 3: dollar signs in a password.
     @Test func vanishingPartsAreReported() throws {
         let hash = "$2a$10$abcd/efgh"
         #expect(try values("KEY='\(hash)'")["KEY"] == hash)

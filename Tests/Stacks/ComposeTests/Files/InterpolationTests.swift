@@ -25,7 +25,7 @@ struct InterpolationTests {
         #expect(missing.isEmpty)
     }
 
-    /// docs/scenarios.md, Compose files, 4: defaults and replacements say nothing of missing variables.
+    /// scenarios.md, Compose files, 4: defaults and replacements say nothing of missing variables.
     @Test func onlyNeededVariablesAreMissing() throws {
         #expect(try expand("${X:+${X},}B").missing.isEmpty)
         #expect(try expand("${X:+${X},}B").0 == "B")

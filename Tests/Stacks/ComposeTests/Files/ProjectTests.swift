@@ -3,7 +3,7 @@ import Testing
 
 @testable import Compose
 
-/// Several files as one project. Scenarios are those of docs/scenarios.md, Compose files.
+/// Several files as one project. Scenarios are those of scenarios.md, Compose files.
 struct ProjectTests {
     private func ports(_ stack: Stack) -> [String] {
         (stack["web"]?.spec.endpointSpec?.ports ?? []).map { "\($0.publishedPort ?? 0):\($0.targetPort)" }

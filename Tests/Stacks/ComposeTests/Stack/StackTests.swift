@@ -5,7 +5,7 @@ import Testing
 
 @testable import Compose
 
-/// What projects are in a cluster. Scenarios are those of docs/scenarios.md, Compose files.
+/// What projects are in a cluster. Scenarios are those of scenarios.md, Compose files.
 struct StackTests {
     func service(_ settings: String, more: String = "") throws -> StackService {
         let files = ProjectFiles(["compose.yaml": "services: {web: {image: \"web:1\", \(settings)}}\n\(more)"])
@@ -54,7 +54,7 @@ struct StackTests {
         #expect(throws: ComposeError.self) { try container("labels: [\"\(composed)=1\", \"\(decomposed)=2\"]") }
     }
 
-    /// docs/scenarios.md, Jobs: so many complete, and all at once. What has completed is not restarted, as the orchestrator has it.
+    /// scenarios.md, Jobs: so many complete, and all at once. What has completed is not restarted, as the orchestrator has it.
     @Test func replicasOfAJobAreItsCompletions() throws {
         let spec = try service("deploy: {mode: replicated-job, replicas: 5, restart_policy: {condition: any}}").spec
         #expect(spec.mode == .replicatedJob(total: 5, atOnce: 5) && spec.taskTemplate.restartPolicy?.condition == .any)

@@ -124,7 +124,7 @@ import Testing
         #expect(try await CatalogDesk().ask(.get, "/v1/catalog/nodes").response.headers["X-Cache"] == nil)
     }
 
-    /// docs/scenarios.md, Catalog, 4; What scrapers and proxies expect, 8 and 9.
+    /// scenarios.md, Catalog, 4; What scrapers and proxies expect, 8 and 9.
     @Test func aBlockingReadEndsWithAChangeOfItsService() async throws {
         let desk = try CatalogDesk()
         desk.fill()

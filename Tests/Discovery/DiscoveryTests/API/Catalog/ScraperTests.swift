@@ -4,7 +4,7 @@ import Testing
 
 @testable import Discovery
 
-/// docs/scenarios.md, What scrapers and proxies expect: Prometheus' `consul_sd`, which Debian's package lacks, by its requests.
+/// scenarios.md, What scrapers and proxies expect: Prometheus' `consul_sd`, which Debian's package lacks, by its requests.
 @Suite struct ScraperTests {
     /// 7: the full list each time, `[]` for none, with the labels of `consul_sd`.
     @Test func targetsAreListedAsHTTPDiscoveryReadsThem() async throws {
