@@ -44,7 +44,7 @@ help:
 	@echo 'make simulate-cluster   planners, dispatcher and agents over Raft, under seeded faults: SEEDS and FROM as above'
 	@echo 'make lint       checks the style: swift format, ESLint, tsc, luacheck, shellcheck, flake8, mypy, and the rules of Tests/RepositoryTests'
 	@echo 'make format     formats the sources with swift format'
-	@echo 'make docs       writes the reference pages of the manual (docs/manual/reference/clusterctl.md and clusterd.md), and the chart of docs/ratios.tsv'
+	@echo 'make docs       writes the reference pages of the manual (docs/manual/reference/clusterctl.md and clusterd.md), and the chart of the README'
 	@echo 'make bench      about 40 minutes: Martlet compared with Docker, Nomad, etcd and Consul, with one table of ratios at the end'
 	@echo 'make bench-events   hours: failed requests during deployments, drains, reboots and faults. EVENTS, MANAGERS and SYSTEMS choose a part'
 	@echo 'make bench-kv   only keys and the catalog, compared with etcd and Consul'
@@ -143,7 +143,7 @@ format:
 docs: build
 	.build/debug/clusterctl help --format markdown >docs/manual/reference/clusterctl.md
 	.build/debug/clusterd --help=markdown >docs/manual/reference/clusterd.md
-	deploy/bench/ratios.py chart docs/ratios.tsv >docs/ratios.svg
+	deploy/bench/ratios.py chart docs/events.tsv docs/ratios.tsv >docs/benchmarks.svg
 
 bench: export RATIOS = $(CURDIR)/.build/ratios.tsv
 bench: release
@@ -241,7 +241,7 @@ bench-scale: release
 
 CLUSTERS ?= 1000
 bench-placement: deps
-	@[ -d '$(TRACES)' ] || { echo 'make bench-placement: set TRACES to the directory with the traces. See docs/figures.md'; exit 2; }
+	@[ -d '$(TRACES)' ] || { echo 'make bench-placement: set TRACES to the directory with the traces. See docs/benchmarks.md'; exit 2; }
 	$(COMPILE) $(RELEASE) --product replay-placement
 	.build/release/replay-placement '$(TRACES)' $(CLUSTERS)
 

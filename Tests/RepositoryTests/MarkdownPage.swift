@@ -7,7 +7,7 @@ struct MarkdownPage {
         var line: Int
     }
 
-    /// Relative to the repository's root: `docs/figures.md`.
+    /// Relative to the repository's root: `docs/benchmarks.md`.
     let path: String
     /// The targets of `[text](target)`.
     private(set) var links: [Reference] = []

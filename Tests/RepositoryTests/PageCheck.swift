@@ -12,7 +12,7 @@ struct PageCheck {
         fileNames = Set(paths.compactMap { $0.split(separator: "/").last })
     }
 
-    /// One line for each broken reference: `docs/figures.md:12: what is wrong`.
+    /// One line for each broken reference: `docs/benchmarks.md:12: what is wrong`.
     func problems(of page: MarkdownPage) -> [String] {
         page.links.compactMap { link in problem(ofLink: link.text, in: page).map { (link.line, $0) } }
             .map { "\(page.path):\($0.0): \($0.1)" }

@@ -5,7 +5,7 @@ import Testing
     @Test(arguments: [
         "README.md", "ARCHITECTURE.md", "CONTRIBUTING.md", "LICENSE", "Makefile", ".swift-format", ".ci/run",
         "deploy/install-dependencies",
-        "docs/design/README.md", "docs/figures.md", "docs/roadmap.md", "Tests/scenarios.md",
+        "docs/design/README.md", "docs/benchmarks.md", "docs/roadmap.md", "Tests/scenarios.md",
     ])
     func exists(_ path: String) throws {
         #expect(try !Repository.text(path).isEmpty)

@@ -1,18 +1,24 @@
 #!/usr/bin/env python3
 """Prints the rows that `compare` in deploy/bench/lib has recorded.
 
-ratios.py table FILE    all rows
-ratios.py chart FILE    an SVG with a bar for each piece of work, beside the peer that does it best
+ratios.py table FILE...    all rows
+ratios.py chart FILE...    the README's SVG: availability and placement, compared with the best result of each peer
 """
 import html
-import math
 import sys
 from dataclasses import dataclass
 
 # These colours have enough contrast on white and on dark backgrounds.
-TEXT, AHEAD, BEHIND = "#747d88", "#2f8fd8", "#d9772b"
-WIDTH, TOP, ROW_HEIGHT = 870, 48, 19
-BARS_LEFT, BARS_RIGHT = 345, 555
+TEXT, OURS = "#747d88", "#2f8fd8"
+PANEL_WIDTH, PANEL_HEIGHT, ROW_HEIGHT = 420, 124, 22
+BARS_LEFT, LONGEST_BAR = 130, 220
+# The chart's panels: the beginning of a row's first column, the title, and the unit.
+PANELS = [
+    ("deploy", "Deploy a new version", "failed requests, including those between services"),
+    ("drain-app", "Drain a host", "failed requests, including those between services"),
+    ("tasks of a lost host", "Lose a host", "seconds until its tasks run elsewhere"),
+    ("placements", "Place tasks on 1,000 nodes", "tasks per second; more is better"),
+]
 # Runs differ by this much, so a smaller lead counts as level.
 SMALLEST_LEAD: float = 1.2
 
@@ -57,8 +63,8 @@ def read(path: str) -> list[Row]:
             except (KeyError, ValueError):
                 sys.exit(f"{path}:{index}: expected WHAT, OURS, PEER, THEIRS and `more` or `less`, separated by tabs")
             rows.append(row)
-    if not any(row.has_lead for row in rows):
-        sys.exit(f"{path} has no row with two figures above 0")
+    if not any(row.theirs > 0 for row in rows):
+        sys.exit(f"{path} has no row with a result of a peer")
     return rows
 
 
@@ -78,49 +84,53 @@ def table(rows: list[Row]) -> str:
     )
 
 
-def against_best_peers(rows: list[Row]) -> list[Row]:
-    """For each piece of work, the row with the smallest lead."""
-    works = dict.fromkeys(row.what for row in rows)
-    return [min((row for row in rows if row.what == what), key=lambda row: row.lead) for what in works]
+def bars(rows: list[Row], work: str) -> list[tuple[str, float]]:
+    """The names and results of Martlet and of each peer, with the better of the peer's default and tuned settings."""
+    rows = [row for row in rows if row.what.startswith(work)]
+    if not rows:
+        sys.exit(f"the chart needs a row that begins with '{work}'")
+    best = max if rows[0].more_is_better else min
+    found = [("Martlet", rows[0].ours)]
+    for program, name in ("Docker", "Swarm"), ("Nomad", "Nomad"):
+        if own := [row for row in rows if row.peer.startswith(program)]:
+            row = best(own, key=lambda row: row.theirs)
+            found.append((name + (", tuned" if row.peer.endswith("tuned") else ""), row.theirs))
+    return found
+
+
+def text(left: float, baseline: int, words: str, attributes: str = "") -> str:
+    return f'<text x="{left}" y="{baseline}"{attributes}>{html.escape(words)}</text>'
+
+
+def panel(title: str, unit: str, results: list[tuple[str, float]]) -> list[str]:
+    parts = [text(10, 18, title, ' font-size="15" font-weight="bold"'), text(10, 36, unit)]
+    largest = max(value for _, value in results) or 1
+    for index, (name, value) in enumerate(results):
+        baseline, length = 60 + index * ROW_HEIGHT, round(max(1, LONGEST_BAR * value / largest), 1)
+        colour, style = (TEXT, "") if index else (OURS, f' fill="{OURS}" font-weight="bold"')
+        parts += [
+            text(BARS_LEFT - 10, baseline, name, ' text-anchor="end"' + style),
+            f'<path d="M{BARS_LEFT} {baseline - 5}h{length}" stroke="{colour}" stroke-width="14"/>',
+            text(round(BARS_LEFT + length + 6, 1), baseline, f"{round(value, 1):,g}", style),
+        ]
+    return parts
 
 
 def chart(rows: list[Row]) -> str:
-    rows = sorted(against_best_peers([row for row in rows if row.has_lead]), key=lambda row: -row.lead)
-    low = math.floor(math.log2(min(1, rows[-1].lead)))
-    high = math.ceil(math.log2(max(2, rows[0].lead)))
-    height = TOP + ROW_HEIGHT * len(rows) + 4
-
-    def x(lead: float) -> float:
-        return round(BARS_LEFT + (math.log2(lead) - low) / (high - low) * (BARS_RIGHT - BARS_LEFT), 1)
-
-    def text(left: float, baseline: int, anchor: str, words: str, more: str = "") -> str:
-        return f'<text x="{left}" y="{baseline}" text-anchor="{anchor}"{more}>{html.escape(words)}</text>'
-
-    title = "How many times better Martlet is than the best peer"
+    width, height = 2 * PANEL_WIDTH, (len(PANELS) + 1) // 2 * PANEL_HEIGHT
     parts = [
-        f'<svg xmlns="http://www.w3.org/2000/svg" width="{WIDTH}" height="{height}" viewBox="0 0 {WIDTH} {height}"',
+        f'<svg xmlns="http://www.w3.org/2000/svg" width="{width}" height="{height}" viewBox="0 0 {width} {height}"',
         f' font-family="Helvetica, Arial, sans-serif" font-size="13" fill="{TEXT}" role="img">',
-        f"<title>{title}</title>",
-        text(WIDTH / 2, 16, "middle", title, ' font-size="15" font-weight="bold"'),
+        "<title>Availability and placement of Martlet, Docker Swarm and Nomad</title>",
     ]
-    for lead in (2.0 ** power for power in range(low, high + 1)):
-        parts.append(text(x(lead), TOP - 8, "middle", f"{lead:g}" if lead >= 1 else f"1/{1 / lead:g}"))
-        parts.append(f'<path d="M{x(lead)} {TOP - 3}V{height}" stroke="{TEXT}" opacity="{1 if lead == 1 else 0.25}"/>')
-    for index, row in enumerate(rows):
-        top = TOP + index * ROW_HEIGHT
-        colour = {"behind": BEHIND, "level": TEXT}.get(row.verdict, AHEAD)
-        label = "level" if row.verdict == "level" else f"{row.lead:.{1 if row.lead >= 2 else 2}f}×"
-        parts += [
-            text(BARS_LEFT - 10, top + 13, "end", row.what),
-            f'<path d="M{x(1)} {top + 9}H{x(row.lead)}" stroke="{colour}" stroke-width="12"/>',
-            text(BARS_RIGHT + 46, top + 13, "end", label, f' fill="{colour}" font-weight="bold"'),
-            text(BARS_RIGHT + 54, top + 13, "start", row.peer, ' font-size="12"'),
-        ]
+    for index, (work, title, unit) in enumerate(PANELS):
+        parts.append(f'<g transform="translate({index % 2 * PANEL_WIDTH} {index // 2 * PANEL_HEIGHT})">')
+        parts += [*panel(title, unit, bars(rows, work)), "</g>"]
     return "\n".join([*parts, "</svg>"])
 
 
 if __name__ == "__main__":
     formats = {"table": table, "chart": chart}
-    if len(sys.argv) != 3 or sys.argv[1] not in formats:
+    if len(sys.argv) < 3 or sys.argv[1] not in formats:
         sys.exit(__doc__)
-    print(formats[sys.argv[1]](read(sys.argv[2])))
+    print(formats[sys.argv[1]]([row for path in sys.argv[2:] for row in read(path)]))

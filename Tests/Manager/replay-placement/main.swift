@@ -2,7 +2,7 @@ import Glibc
 import Platform
 
 // replay-placement TRACES [CLUSTERS [FIRST-SEED [SCENARIO...]]]: replays days of real workloads through the real planners and the real
-// learning, and prints in how many clusters a node was overloaded. It exits with 1 if a goal is missed. See docs/figures.md.
+// learning, and prints in how many clusters a node was overloaded. It exits with 1 if a goal is missed. See docs/benchmarks.md.
 
 struct Scenario {
     let name: String
