@@ -43,7 +43,7 @@ let sources: [[Target]] = [
                 "Monitoring", "Releases", "Backups", "Users", "ControlAPI", "Dispatcher", "Planning",
                 "Proxy", "Store", "Model", "DockerAPI", "HTTP", "Channels", "Platform",
             ]),
-        // The features. The modules below them know none of them.
+        // The features. The core imports none of them.
         module(
             "Monitoring",
             on: [
@@ -159,7 +159,7 @@ let sources: [[Target]] = [
         module("NetworkPolicy", on: ["Model", "Platform"]),
         module("Model", on: ["DockerAPI", "GoTemplate", "Platform"]),
         module("DockerAPI", on: ["GoTemplate", "Platform"])),
-    // Linux, protocols and file formats. These modules know nothing of clusters.
+    // Linux, protocols, file formats, and the connections between nodes.
     folder(
         "Base",
         module("HTTP", on: ["Channels", "Platform"]),

@@ -15,7 +15,7 @@ BARS_LEFT, LONGEST_BAR = 130, 220
 # The chart's panels: the beginning of a row's first column, the title, and the unit.
 PANELS = [
     ("deploy", "Deploy a new version", "failed requests, including those between services"),
-    ("drain-app", "Drain a host", "failed requests, including those between services"),
+    ("drain-app", "Drain an application host", "failed requests, including those between services"),
     ("tasks of a lost host", "Lose a host", "seconds until its tasks run elsewhere"),
     ("placements", "Place tasks on 1,000 nodes", "tasks per second; more is better"),
 ]
