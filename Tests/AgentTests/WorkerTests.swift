@@ -143,7 +143,7 @@ struct WorkerTests {
         orphan.mainTask = beside.mainTask
         await again.apply(AssignmentChanges(sequence: 4, updatedTasks: [orphan]))
         try await eventually { await taskState(again, orphan.id) == .rejected }
-        #expect(await again.tasks().first { $0.id == orphan.id }?.status.error?.contains("has ended") == true)
+        #expect(await again.tasks().first { $0.id == orphan.id }?.status.error?.contains("has exited") == true)
         await node.close()
     }
 

@@ -21,8 +21,8 @@ struct ExamineTests {
             verdict.objections == [
                 "node.labels.zone is 'b', not 'a'", "node.labels.kernel is '5.4', not >= 5.10",
                 "node.labels.disk is not set, not 'ssd'", "runs no task of db", "runs a task of other",
-                "0.5 CPUs short (asks 1, free 0.5)", "200 MB of memory short (asks 512 MB, free 312 MB)",
-                "2 gpu short (asks 2, free 0)", "its port 80/tcp is taken",
+                "0.5 CPUs short (needs 1, free 0.5)", "200 MB of memory short (needs 512 MB, free 312 MB)",
+                "2 gpu short (needs 2, free 0)", "its port 80/tcp is taken",
                 "has 2 of the service already, the most for one node",
             ])
         #expect(verdict.rank == nil)

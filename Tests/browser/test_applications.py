@@ -121,7 +121,7 @@ class ApplicationTests(PageTest):
         self.open("new", "New application")
         self.button("Bring back a removed application").click()
         self.dialog.get_by_label("Its name").fill("journal")
-        self.confirm("Restore", "bring back the stack journal", "backup restore --stack journal")
+        self.confirm("Restore", "restore the stack journal", "backup restore --stack journal")
         self.assertEqual(ctl("exec", "journal_web", "sh", "-c", "echo $BUILD $SMTP $PASSWORD $(cat /more/note)"),
                          f"second mail.test {password} kept")
 
@@ -175,7 +175,7 @@ class ApplicationTests(PageTest):
             ctl("exec", "ledger_web", "sh", "-c", f"echo {version} >>/d/written")
         self.open("stacks/ledger/data", "ledger")
         self.button("Roll back with data").click()
-        self.confirm("Roll back", r"    image: web:2[\s\S]*This data returns",
+        self.confirm("Roll back", r"    image: web:2[\s\S]*This data is restored",
                      "stack rollback ledger --to 1 --with-data")
         self.assertEqual(ctl("exec", "ledger_web", "cat", "/d/written"), "1")
 

@@ -87,7 +87,7 @@ public actor LogKeeper {
         defer { searches -= 1 }
         guard searches <= Limits.searches else {
             var refusal = LogSearch.Part()
-            refusal.warning = "it is busy with \(Limits.searches) other searches"
+            refusal.warning = "the node is busy with \(Limits.searches) other searches"
             return try await writer.write(JSON.encode(refusal) + [UInt8(ascii: "\n")])
         }
         await collect()

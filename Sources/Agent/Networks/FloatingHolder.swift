@@ -121,7 +121,7 @@ public actor FloatingHolder {
                 let output = try await ChildProcess.run(
                     .init(program, ["\(address)"]), timeout: Limits.command, outputLimit: 4096, loop: loop)
                 if output.status.isSuccess { return }
-                reason = "it ended with \(output.status): \(output.stderrText.trimmed.suffix(200))"
+                reason = "it exited with \(output.status): \(output.stderrText.trimmed.suffix(200))"
             } catch { reason = "\(error)" }
             if !Task.isCancelled { fail("\(program) failed: \(Terminal.harmless(reason))", under: order) }
         }

@@ -50,7 +50,7 @@ struct TaskContainers: Sendable {
     private nonisolated(nonsending) func container(of main: MainTask) async throws -> ContainerRecord {
         guard let record = try? await engine.record(Worker.containerID(main.id)),
             record.specification.network.namespacePath.map({ Files.exists($0) }) ?? true
-        else { throw EngineError(.conflict, "the task whose network it shares has ended") }
+        else { throw EngineError(.conflict, "the task whose network it shares has exited") }
         return record
     }
 

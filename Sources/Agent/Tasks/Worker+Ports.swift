@@ -107,13 +107,13 @@ extension Worker {
                 let code = await engine.answer(
                     of: Self.containerID(task.id), to: check, at: "\(address.cut(byte: "/").before):\(port)",
                     within: limit)
-            else { return "its port is open, but \(url) does not answer by \(check.upstream.rawValue). \(advice)" }
+            else { return "its port is open, but \(url) does not respond over \(check.upstream.rawValue). \(advice)" }
             if code > worst?.code ?? 0 { worst = (code, url) }
         }
         guard let (code, url) = worst else { return nil }
         handle(.answered(code), of: task.id)
         return code < TaskRouting.serverError || routing.acceptsErrors == true
-            ? nil : "\(url) answers with status \(code). \(advice)"
+            ? nil : "\(url) responds with status \(code). \(advice)"
     }
 
     /// Reports the closed ports of a task that got other routes while it runs, so that `route ls` can name them.

@@ -315,7 +315,7 @@ public actor Worker {
         await preparations.enter()
         defer { preparations.leave() }
         // Hundreds may have waited for their turn, and been given up meanwhile.
-        guard machines[task.id]?.isWanted == true else { return .failed("it is not wanted any more") }
+        guard machines[task.id]?.isWanted == true else { return .failed("the task is no longer needed") }
         await noteFormerPorts(of: task)
         let event = try await containers.make(task, as: spec, sharing: sharingContainers)
         try await checkOtherServers(of: task)

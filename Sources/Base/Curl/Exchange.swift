@@ -185,7 +185,7 @@ final class Exchange: @unchecked Sendable {
                         return 0
                     }
                     throw TransferError(
-                        reason: .malformed, description: "the answer is larger than \(request.limit) bytes")
+                        reason: .malformed, description: "the response is larger than \(request.limit) bytes")
                 }
                 response.body += bytes
             }
@@ -217,7 +217,7 @@ final class Exchange: @unchecked Sendable {
         guard now - lastMove < request.patience.nanoseconds else {
             failure = TransferError(
                 reason: .interrupted,
-                description: "nothing came for \(request.patience.components.seconds) seconds")
+                description: "no data was received for \(request.patience.components.seconds) seconds")
             return false
         }
         return true

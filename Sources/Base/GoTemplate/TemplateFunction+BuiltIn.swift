@@ -18,7 +18,8 @@ extension TemplateFunction {
     ]
 
     private static let collections: [String: TemplateFunction] = [
-        "len": TemplateFunction(1...1, "a list or a text") { (arguments, _) throws(TemplateProblem) -> TemplateValue in
+        "len": TemplateFunction(1...1, "a list or a string") {
+            (arguments, _) throws(TemplateProblem) -> TemplateValue in
             switch arguments[0].withoutColumns {
             case .list(let values): return .integer(Int64(values.count))
             case .map(let members): return .integer(Int64(members.count))

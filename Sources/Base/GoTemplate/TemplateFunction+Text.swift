@@ -26,7 +26,7 @@ extension TemplateFunction {
     package static let dockerTexts: [String: TemplateFunction] = [
         "lower": text { $0.lowercased() },
         "upper": text { $0.uppercased() },
-        "split": TemplateFunction(2...2, "a text and a separator") {
+        "split": TemplateFunction(2...2, "a string and a separator") {
             (arguments, _) throws(TemplateProblem) -> TemplateValue in
             try arguments[0].split(at: arguments[1].text())
         },
@@ -34,7 +34,7 @@ extension TemplateFunction {
             (arguments, _) throws(TemplateProblem) -> TemplateValue in
             try arguments[0].joined(by: arguments[1].text())
         },
-        "truncate": TemplateFunction(2...2, "a text and a length") {
+        "truncate": TemplateFunction(2...2, "a string and a length") {
             (arguments, _) throws(TemplateProblem) -> TemplateValue in
             guard case .integer(let length) = arguments[1], length >= 0 else {
                 throw TemplateProblem("the length must be 0 or more")

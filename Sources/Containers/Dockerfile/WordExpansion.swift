@@ -137,7 +137,7 @@ package struct WordExpansion {
         reader.depth += 1
         defer { reader.depth -= 1 }
         guard reader.depth <= Self.depthLimit else {
-            throw Problem(description: "too many substitutions in each other")
+            throw Problem(description: "too many nested substitutions")
         }
         let result: [UInt8]
         if reader.next == UInt8(ascii: "{") {

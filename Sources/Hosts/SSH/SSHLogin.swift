@@ -97,7 +97,7 @@ package struct SSHLogin: Sendable {
             peer: "\(host)", headers: [:], transport: { try await client.send($0) },
             unreachable: { error, method in
                 Failure(
-                    "\(host): \(daemon) does not answer", hint: "Run 'systemctl status \(daemon)' on that host.",
+                    "\(host): \(daemon) does not respond", hint: "Run 'systemctl status \(daemon)' on that host.",
                     exitStatus: Failure.Exit.unreachable,
                     isOutcomeUnknown: method != .get && (error as? HTTPError)?.isUnsent != true)
             })

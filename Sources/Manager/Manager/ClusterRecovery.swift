@@ -151,8 +151,9 @@ public struct ClusterRecovery: Sendable {
                     FolderPath.root(of: path, among: folders) == nil
                 else { return nil }
                 return
-                    "the service \(service.name ?? service.id) reads \(path), which backups do not have. Copy it to its node. "
-                    + "A file of a project can also get :ro, and travel with 'stack deploy --files send'"
+                    "the service \(service.name ?? service.id) reads \(path), which backups do not have. "
+                    + "Copy it to its node. A file of a project can also get :ro, and be sent with "
+                    + "'stack deploy --files send'"
             }
         }
     }

@@ -34,8 +34,9 @@ extension Manager {
             guard !isDown, clock.monotonic < deadline else {
                 throw HTTPError(
                     .serviceUnavailable,
-                    "node \(name), which has the container, is \(isDown ? "down" : "not connected to the cluster"). Look at "
-                        + "clusterd and the network of \(name)")
+                    "node \(name), which has the container, is "
+                        + "\(isDown ? "down" : "not connected to the cluster"). "
+                        + "Check clusterd and the network of \(name)")
             }
             try await clock.sleep(for: Self.nodeLook)
         }

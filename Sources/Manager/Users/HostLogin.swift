@@ -35,7 +35,7 @@ struct HostLogin {
         let (token, session) = try call.session(in: api.snapshot)
         let host = try await form.host == nil ? nil : protectedHost()
         guard let challenge = form.challenge, Digest.bytes(hex: challenge)?.count == Digest.length else {
-            throw Refusal(.invalid, "this link is incomplete. Begin the login again")
+            throw Refusal(.invalid, "this link is incomplete. Start the login again")
         }
         let code = LoginDesk.Code(
             tokenID: token.id, session: session.hash, host: host, challenge: challenge,
@@ -109,7 +109,7 @@ struct HostLogin {
             else {
                 throw HTTPError(
                     .forbidden,
-                    "this login has expired, or was begun in another browser. Allow cookies, and open \(origin(of: host))/ again"
+                    "this login has expired, or was started in another browser. Allow cookies, and open \(origin(of: host))/ again"
                 )
             }
             let visit = TokenSession.Visit(host: host, hash: AccessToken.hash(of: secret))
@@ -133,7 +133,7 @@ struct HostLogin {
             [host, host.wildcard].contains(where: {
                 $0.flatMap { routes[$0.text + ProxyRoute.loginPath] }?.isDashboard == true
             })
-        else { throw Refusal(.notFound, "no route of this cluster asks for a login on that host") }
+        else { throw Refusal(.notFound, "no route of this cluster requires a login on that host") }
         return host
     }
 

@@ -88,7 +88,7 @@ struct PasswordLogin {
         let buckets = [LoginAttempts.Bucket.browser(known.id)]
         try api.logins.beginAttempt(in: buckets, at: api.clock.monotonic)
         guard try await api.logins.passwords.verify(form.password ?? "", against: known.password) else {
-            return HTTPResponse.failure(HTTPError(.forbidden, "the present password is wrong")).about(known.userName)
+            return HTTPResponse.failure(HTTPError(.forbidden, "the current password is wrong")).about(known.userName)
         }
         api.logins.forgiveAttempt(in: buckets)
         let factor = try secondFactor()
@@ -115,7 +115,7 @@ struct PasswordLogin {
             let step = OneTimeCode.step(of: form.code ?? "", key: key, at: api.now())
         else {
             throw Refusal(
-                .invalid, "the code does not fit the key. Check the clock of your device, and enter the next code")
+                .invalid, "the code does not match the key. Check the clock of your device, and enter the next code")
         }
         return .init(key: key, lastStep: step)
     }

@@ -80,7 +80,7 @@ struct ProviderLogin {
 
     private func secret() throws -> String {
         guard let secret = call.form.secret, secret.utf8.count >= Self.leastSecretBytes else {
-            throw Refusal(.invalid, "this login was begun in another browser or tab. Log in again")
+            throw Refusal(.invalid, "this login was started in another browser or tab. Log in again")
         }
         return secret
     }

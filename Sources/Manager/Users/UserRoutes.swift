@@ -57,7 +57,7 @@ enum UserRoutes {
         else {
             throw Refusal(
                 .invalid,
-                "the name of a user has up to \(Limits.nameBytes) lower-case letters, digits and - . _. A mail address goes into --email"
+                "the name of a user has up to \(Limits.nameBytes) lower-case letters, digits and - . _. Use --email for an email address"
             )
         }
         guard request.role != nil else { throw Refusal(.invalid, "a user needs a role") }
@@ -109,7 +109,7 @@ enum UserRoutes {
         }
         try changes.role?.check()
         if let email = changes.email, !email.isEmpty, !ProviderIdentity.isEmail(email) {
-            throw Refusal(.invalid, "'\(email.prefix(80))' is not one mail address in ASCII")
+            throw Refusal(.invalid, "'\(email.prefix(80))' is not a single email address in ASCII")
         }
         guard let groups = changes.groups else { return }
         guard groups.count <= Limits.groups,

@@ -96,7 +96,7 @@ enum WireGuard {
             // "UAPI listen error": the socket has the interface's name.
             guard output.contains("UAPI"), attempt < startRetries else {
                 throw OverlayError(
-                    .encryptionUnavailable, "wireguard-go ended with \(status): \(output.trimmed.suffix(200))")
+                    .encryptionUnavailable, "wireguard-go exited with \(status): \(output.trimmed.suffix(200))")
             }
             usleep(startRetryMicroseconds)
         }
@@ -117,7 +117,7 @@ enum WireGuard {
         guard status.isSuccess else {
             throw OverlayError(
                 .encryptionUnavailable,
-                "wg \(arguments.first ?? "") ended with \(status): \(output.trimmed.suffix(200))")
+                "wg \(arguments.first ?? "") exited with \(status): \(output.trimmed.suffix(200))")
         }
         return output
     }

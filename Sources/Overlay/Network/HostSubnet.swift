@@ -86,7 +86,7 @@ public struct HostSubnet: Sendable, Hashable {
             guard let own = subnets.first(where: { $0.prefix.overlaps(network.subnet) }) else { return nil }
             let effect =
                 own.interface == nil
-                ? "so its containers cannot ask that directly; names are resolved all the same"
+                ? "so its containers cannot query it directly; names are still resolved"
                 : "so its containers cannot reach that"
             return "network \(network.name) (\(network.subnet)) overlaps \(own), \(effect)"
         }

@@ -11,11 +11,12 @@ struct NetworkMetrics: Sendable {
 
     init(_ metrics: Metrics = .shared) {
         created = metrics.counter(
-            "martlet_network_objects_created_total", "Kernel objects made because the cluster asks for them.")
+            "martlet_network_objects_created_total", "Kernel objects created for the cluster's desired state.")
         removed = metrics.counter(
-            "martlet_network_objects_removed_total", "Kernel objects removed because nothing asks for them any more.")
+            "martlet_network_objects_removed_total", "Kernel objects removed because they are no longer needed.")
         repaired = metrics.counter(
-            "martlet_network_objects_repaired_total", "Kernel objects that were gone or changed and were mended: drift."
+            "martlet_network_objects_repaired_total",
+            "Kernel objects that were gone or changed and were repaired: drift."
         )
         problems = metrics.gauge(
             "martlet_network_problems", "What the last reconciliation could not do.")

@@ -48,7 +48,7 @@ public struct ACMEClient: Sendable {
             members.append(#""externalAccountBinding":\#(binding)"#)
         } else if directory.meta?.externalAccountRequired == true {
             throw ACMEError(
-                "the authority needs an account with it. Run 'clusterctl proxy update --eab-id ID --eab-key FILE'",
+                "the certificate authority requires external account binding. Run 'clusterctl proxy update --eab-id ID --eab-key FILE'",
                 .refused)
         }
         let response = try await post(directory.newAccount, "{\(members.joined(separator: ","))}")
@@ -107,7 +107,7 @@ public struct ACMEClient: Sendable {
         body: String? = nil
     ) async throws -> TransferResponse {
         guard let address = WebAddress(url), address.scheme == "https" else {
-            throw ACMEError("the authority names '\(url)', which is no HTTPS URL", .refused)
+            throw ACMEError("the certificate authority names '\(url)', which is not an HTTPS URL", .refused)
         }
         var request = TransferRequest(
             method: method, address: address, body: body.map { .bytes(Array($0.utf8)) } ?? .none)
@@ -121,14 +121,14 @@ public struct ACMEClient: Sendable {
     static func decode<Object: Decodable>(_ response: TransferResponse) throws -> Object {
         do { return try JSON.decode(Object.self, from: response.body) } catch {
             throw ACMEError(
-                "\(response.address) does not answer as an ACME server does: \((error as? DecodingError)?.reason ?? "\(error)")"
+                "\(response.address) did not send a valid ACME response: \((error as? DecodingError)?.reason ?? "\(error)")"
             )
         }
     }
 
     static func location(of response: TransferResponse) throws -> String {
         guard let url = response["location"].flatMap(response.address.resolving) else {
-            throw ACMEError("the answer of \(response.address) has no Location")
+            throw ACMEError("the response of \(response.address) has no Location")
         }
         return url.text
     }
@@ -149,7 +149,8 @@ public struct ACMEClient: Sendable {
         let problem = problem(in: response)
         let isTemporary = response.status >= 500 || problem?.code == "badNonce"
         return ACMEError(
-            "\(response.address.authority) answers \(response.status)" + (problem?.detail.map { ": \($0)" } ?? ""),
+            "\(response.address.authority) responds with \(response.status)"
+                + (problem?.detail.map { ": \($0)" } ?? ""),
             problem?.code == "accountDoesNotExist" ? .unknownAccount : isTemporary ? .temporary : .refused,
             retryAfter: retryAfter(in: response, now: now))
     }

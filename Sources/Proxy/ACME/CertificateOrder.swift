@@ -86,7 +86,9 @@ public struct CertificateOrder: Sendable {
                 let token = challenge.token,
                 Limits.tokenBytes.contains(token.utf8.count),
                 token.utf8.allSatisfy({ $0.isAlphanumeric || "-_".utf8.contains($0) })
-            else { throw ACMEError("the authority offers no valid challenge \(type) for \(host)", .refused) }
+            else {
+                throw ACMEError("the certificate authority offers no valid challenge \(type) for \(host)", .refused)
+            }
             let answer = client.keyAuthorization(for: token)
             if usesDNS {
                 let record = await ChallengeRecord(for: host, answer: answer, client.settings, client.environment)
@@ -144,7 +146,7 @@ public struct CertificateOrder: Sendable {
             if try isDone(object) { return object }
             let wait = max(polls.next(), ACMEClient.retryAfter(in: response, now: time.wall) ?? .zero)
             guard time.monotonic + wait < end else {
-                throw ACMEError("the authority is still working on the order", retryAfter: wait)
+                throw ACMEError("the certificate authority is still working on the order", retryAfter: wait)
             }
             try await time.pause(for: wait)
         }
@@ -153,10 +155,10 @@ public struct CertificateOrder: Sendable {
     private func issued(_ chain: [UInt8], _ key: PrivateKey) throws -> SiteCertificate.Issued {
         let site: SiteCredentials
         do { site = try SiteCredentials(chain: try Certificate.all(pem: chain), key: key) } catch {
-            throw ACMEError("the authority sent no certificate for the order's key: \(error)", .refused)
+            throw ACMEError("the certificate authority sent no certificate for the order's key: \(error)", .refused)
         }
         guard site.covers(host.text) else {
-            throw ACMEError("the authority sent a certificate for another name", .refused)
+            throw ACMEError("the certificate authority sent a certificate for another name", .refused)
         }
         return .init(
             pem: site.pem, directory: client.settings.directoryURL, notBefore: site.certificate.notBefore,

@@ -28,7 +28,7 @@ public struct RenewalAdvice: Sendable, Equatable {
     init(_ response: TransferResponse, now: Timestamp) throws {
         let given = (try ACMEClient.decode(response) as Answer).suggestedWindow
         guard given.start < given.end else {
-            throw ACMEError("the authority's time for the renewal ends before it starts")
+            throw ACMEError("the certificate authority's renewal window ends before it starts")
         }
         window = given.start...given.end
         let asked = ACMEClient.retryAfter(in: response, now: now) ?? Self.usualPause

@@ -16,8 +16,9 @@ struct SharedSections: Equatable {
 
     private static let pages = [
         (400, "Bad Request"), (403, "Forbidden"), (404, "Not Found: no service has this host name and path"),
-        (413, "Content Too Large"), (429, "Too Many Requests"), (502, "Bad Gateway: the service sent no valid answer"),
-        (503, "Service Unavailable"), (504, "Gateway Timeout: the service did not answer in time"),
+        (413, "Content Too Large"), (429, "Too Many Requests"),
+        (502, "Bad Gateway: the service sent no valid response"),
+        (503, "Service Unavailable"), (504, "Gateway Timeout: the service did not respond in time"),
     ]
 
     private static let logging = ["log stdout len 4096 format raw daemon info", "option dontlognull"]

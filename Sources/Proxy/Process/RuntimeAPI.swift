@@ -143,7 +143,7 @@ struct RuntimeAPI: Sendable {
     /// Sends a command, reads the response, and closes the stream.
     private func exchange(_ command: String, on stream: SocketStream, within limit: Duration) async throws -> String {
         defer { stream.close() }
-        return try await withTimeLimit(limit, on: loop.time, orThrow: ProxyError("HAProxy does not answer")) {
+        return try await withTimeLimit(limit, on: loop.time, orThrow: ProxyError("HAProxy does not respond")) {
             try await stream.write(Array("\(command)\n".utf8))
             var answer: [UInt8] = []
             while answer.count < Limits.answerBytes {

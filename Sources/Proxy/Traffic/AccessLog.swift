@@ -37,9 +37,9 @@ public struct AccessLog: Sendable {
 
     /// The causes of the proxy's own errors, by status and by HAProxy's termination state.
     private static let causes = [
-        "502/PH": "the answer is no valid HTTP, or has more than 1,000 headers or 59 KB of them",
-        "502/SH": "the task closed the connection without an answer", "503/SC": "no task accepted the connection",
-        "503/sC": "no task accepted the connection in time", "504/sH": "the task did not answer in time",
+        "502/PH": "the response is not valid HTTP, or has more than 1,000 headers or 59 KB of them",
+        "502/SH": "the task closed the connection without a response", "503/SC": "no task accepted the connection",
+        "503/sC": "no task accepted the connection in time", "504/sH": "the task did not respond in time",
         reset: "the task closed the connection without a valid response, and the request was reset",
     ]
     /// The status and termination state of a request that `unanswered.lua` has ended.

@@ -83,14 +83,14 @@ struct TrafficMeter {
                 isCounter: true, values: series.map { ($0.labels, Double($0.count.requests)) }),
             MetricFamily(
                 name: "martlet_route_errors_total",
-                help: "Those with a status of 500 or higher, or whose task closed the connection.",
+                help: "Requests with a status of 500 or higher, or whose task closed the connection.",
                 isCounter: true, values: series.map { ($0.labels, Double($0.count.errors)) }),
             MetricFamily(
                 name: "martlet_route_latency_seconds",
-                help: "Mean time until a task began to answer, over the route's last 1,024 requests.",
+                help: "Mean time until a task began to respond, over the route's last 1,024 requests.",
                 values: series.map { ($0.labels, Double($0.count.milliseconds) / 1000) }),
             MetricFamily(
-                histogram: "martlet_route_duration_seconds", help: "Time from a request to the end of its answer.",
+                histogram: "martlet_route_duration_seconds", help: "Time from a request to the end of its response.",
                 bounds: DurationCounts.bounds.map { Double($0) / 1000 },
                 values: durations.sorted { $0.key < $1.key }.map {
                     (

@@ -24,7 +24,7 @@ public struct Divergence: Equatable, Sendable, CustomStringConvertible {
     }
 
     public var description: String {
-        guard let expected, let found else { return "found damaged at entry \(index)" }
+        guard let expected, let found else { return "found corrupt at entry \(index)" }
         return "at entry \(index) it is \(hexadecimal(found)), and most have \(hexadecimal(expected))"
     }
 }

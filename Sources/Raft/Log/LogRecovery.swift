@@ -51,7 +51,7 @@ struct LogRecovery {
         }
         guard let header = SegmentFormat.SegmentHeader(bytes), name == SegmentLog.prefix + hexadecimal(header.sequence)
         else {
-            throw RaftError(.corrupted, "\(name) has a damaged header")
+            throw RaftError(.corrupted, "\(name) has a corrupt header")
         }
         if isFirst || header.isReset {
             recovered.baseIndex = header.baseIndex

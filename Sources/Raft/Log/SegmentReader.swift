@@ -36,7 +36,7 @@ struct SegmentReader {
         while try readBatch() {}
         if !isTorn { isTorn = !self.bytes.isZero(in: end..<self.bytes.count) }
         if isTorn, let later = laterBatch() {
-            throw RaftError(.corrupted, "\(name): the batch at \(end) is damaged, one at \(later) is whole")
+            throw RaftError(.corrupted, "\(name): the batch at \(end) is corrupt, one at \(later) is intact")
         }
     }
 
@@ -77,8 +77,8 @@ struct SegmentReader {
             guard let payload = cipher.open(record, context: Array(bytes[end..<start])) else {
                 throw RaftError(
                     .wrongKey,
-                    "\(name): the batch at \(end) is whole, and data key \(header.keyNumber) of this node does not open "
-                        + "it: Is this the directory of another node?")
+                    "\(name): the batch at \(end) is intact, and data key \(header.keyNumber) of this node does "
+                        + "not open it: Is this the directory of another node?")
             }
             reader = ByteReader(payload)
         }
@@ -91,7 +91,7 @@ struct SegmentReader {
     }
 
     private func damaged(_ what: String) -> RaftError {
-        RaftError(.corrupted, "\(name): the batch at \(end) has a damaged \(what)")
+        RaftError(.corrupted, "\(name): the batch at \(end) has a corrupt \(what)")
     }
 
     /// Whether the header may be the first bytes of one, and the rest of its sector zeros.

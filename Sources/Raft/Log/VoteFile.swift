@@ -36,7 +36,7 @@ package final class VoteFile {
             let copies = try slotOffsets.map { decode(try file.read(at: $0, count: recordBytes)) }
             guard let newest = copies.compactMap({ $0 }).max(by: { $0.counter < $1.counter }) else {
                 if isReplaceable { return try make(on: disk, member) }
-                throw RaftError(.corrupted, "both copies of term and vote in the file vote are damaged")
+                throw RaftError(.corrupted, "both copies of term and vote in the file vote are corrupt")
             }
             guard newest.member == member else {
                 throw RaftError(.alreadyInUse, "the log is that of member \(newest.member), not \(member)")

@@ -83,7 +83,7 @@ final class SnapshotFile {
         }
         guard header.count == Self.headerBytes,
             CRC32C.checksum(header[0..<60]) == header.load(UInt32.self, at: 60)
-        else { throw RaftError(.corrupted, "\(name) has a damaged header") }
+        else { throw RaftError(.corrupted, "\(name) has a corrupt header") }
         let version = header.load(UInt32.self, at: 8)
         guard version == Self.version else {
             throw RaftError(
@@ -92,7 +92,7 @@ final class SnapshotFile {
         keyNumber = header.load(UInt32.self, at: 12)
         let blockBytes = Int(header.load(UInt32.self, at: 48))
         guard let key = try sealing.key(keyNumber, for: "\(name)"), (1...1 << 24).contains(blockBytes) else {
-            throw RaftError(.corrupted, "\(name) has a damaged header")
+            throw RaftError(.corrupted, "\(name) has a corrupt header")
         }
         guard let sealing else { preconditionFailure("a key without keys") }
         let (whole, rest) = (size - Self.headerBytes).quotientAndRemainder(
@@ -225,12 +225,12 @@ final class SnapshotFile {
         let bytes = try file.read(at: place, count: seal.blockBytes + Self.blockOverhead)
         guard bytes.count > Self.blockOverhead,
             CRC32C.checksum(bytes.dropLast(4)) == bytes.load(UInt32.self, at: bytes.count - 4)
-        else { throw RaftError(.corrupted, "\(name) is damaged at \(place)") }
+        else { throw RaftError(.corrupted, "\(name) is corrupt at \(place)") }
         guard let plain = seal.cipher.open(bytes.dropLast(4), context: Self.context(number)) else {
             throw RaftError(
                 .wrongKey,
-                "\(name) is whole at \(place), and data key \(keyNumber) of this node does not open it: is this "
-                    + "another node's folder?")
+                "\(name) is intact at \(place), and data key \(keyNumber) of this node does not open it: is this "
+                    + "another node's directory?")
         }
         opened = (number, plain)
         return plain

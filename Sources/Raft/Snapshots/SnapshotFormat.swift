@@ -56,13 +56,13 @@ final class SnapshotFileReader: ByteSource {
             else { throw RaftError(.corrupted, "\(name) has no header of a known version") }
             let length = Int(fixed.load(UInt32.self, at: 28))
             guard length <= SnapshotFormat.maximumConfigurationBytes else {
-                throw RaftError(.corrupted, "\(name) has a damaged header")
+                throw RaftError(.corrupted, "\(name) has a corrupt header")
             }
             let rest = try file.read(at: SnapshotFormat.fixedBytes, count: length + 4)
             let header = fixed + rest
             guard rest.count == length + 4,
                 CRC32C.checksum(header.dropLast(4)) == header.load(UInt32.self, at: header.count - 4)
-            else { throw RaftError(.corrupted, "\(name) has a damaged header") }
+            else { throw RaftError(.corrupted, "\(name) has a corrupt header") }
             metadata = SnapshotMetadata(
                 index: fixed.load(UInt64.self, at: 12), term: fixed.load(UInt64.self, at: 20),
                 configuration: try Configuration(decoding: Array(rest.dropLast(4))))
@@ -93,12 +93,12 @@ final class SnapshotFileReader: ByteSource {
         guard head.count == 8 else { throw RaftError(.corrupted, "\(name) ends early") }
         let length = Int(head.load(UInt32.self, at: 0))
         guard length <= SnapshotFormat.maximumChunkBytes else {
-            throw RaftError(.corrupted, "\(name) is damaged at \(offset)")
+            throw RaftError(.corrupted, "\(name) is corrupt at \(offset)")
         }
         let bytes = try file.read(at: offset + 8, count: length)
         let checksum = CRC32C.checksum(bytes, seed: chain)
         guard bytes.count == length, checksum == head.load(UInt32.self, at: 4) else {
-            throw RaftError(.corrupted, "\(name) is damaged at \(offset)")
+            throw RaftError(.corrupted, "\(name) is corrupt at \(offset)")
         }
         offset += 8 + length
         chain = checksum

@@ -29,7 +29,7 @@ public struct ConstraintError: Error, Sendable, Equatable, CustomStringConvertib
         case .badKey(let key): "constraint '\(constraint)': key '\(key)' is invalid"
         case .badValue(let value): "constraint '\(constraint)': value '\(value)' is invalid"
         case .noVersion(let value):
-            "constraint '\(constraint)': '\(value)' is no number or version, which <, <=, > and >= compare"
+            "constraint '\(constraint)': '\(value)' is not a number or version, which <, <=, > and >= compare"
         case .unknownKey(let key):
             "constraint '\(constraint)': unknown key '\(key)'. Did you mean '\(Self.suggestion(for: key))'? There are node.id, "
                 + "node.hostname, node.role, node.platform.os, node.platform.arch, node.labels.NAME and engine.labels.NAME"

@@ -78,7 +78,7 @@ extension Node {
     fileprivate var unavailability: String? {
         switch status.state {
         case .down: return "down"
-        case .unknown, .disconnected: return "not heard of by the leader"
+        case .unknown, .disconnected: return "has not contacted the leader"
         case .ready: break
         }
         if isShuttingDown == true { return "its host shuts down" }

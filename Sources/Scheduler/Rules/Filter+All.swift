@@ -152,7 +152,7 @@ extension Filter {
         guard asked > free else { return [] }
         return [
             Objection(
-                "\(amount(asked - free))\(resource) short (asks \(amount(asked)), free \(amount(free)))", cause: cause,
+                "\(amount(asked - free))\(resource) short (needs \(amount(asked)), free \(amount(free)))", cause: cause,
                 shortage: asked - free)
         ]
     }

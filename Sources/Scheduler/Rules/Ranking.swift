@@ -56,7 +56,7 @@ struct Ranking: Sendable {
             task.companions.preferablyWith.count { !node.runs($0) }
                 + task.companions.preferablyApart.count(where: node.runs)
         },
-        note: { score, _, _ in score == 0 ? nil : "does not have the preferred company" })
+        note: { score, _, _ in score == 0 ? nil : "does not run the services that it prefers to be placed with" })
 
     private static let replicas = Ranking(
         score: { task, node in node.stayingTasks(of: task.serviceID) },
@@ -68,7 +68,7 @@ struct Ranking: Sendable {
             let (present, own) = (node.need.expected.memoryBytes, size(task).memoryBytes)
             return
                 "memory \(Amount.memory(present)) + \(Amount.memory(own)) of \(Amount.memory(node.available.memoryBytes))"
-                + (own > task.need.expected.memoryBytes ? " (a task with data gets room to grow)" : "")
+                + (own > task.need.expected.memoryBytes ? " (a task with data gets capacity to grow)" : "")
         })
 
     private static let cpu = Ranking(

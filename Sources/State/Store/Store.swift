@@ -83,7 +83,7 @@ public final class Store: Sendable {
     static func noteDamage(_ error: any Error) {
         Logger("store").error("the state database is damaged, creating it again from the log", ["error": "\(error)"])
         Metrics.shared.counter(
-            "martlet_state_database_damaged_total", "How often the state's database was found damaged."
+            "martlet_state_database_damaged_total", "How often the state's database was found corrupt."
         ).increment()
     }
 

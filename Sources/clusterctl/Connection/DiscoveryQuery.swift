@@ -42,7 +42,7 @@ struct DiscoveryQuery: Sendable {
                 return Answer(index: index, body: Array(absent.utf8))
             }
         } catch is TimeLimitPassed {
-            throw Failure("\(engine.peer) does not answer", exitStatus: Failure.Exit.unreachable)
+            throw Failure("\(engine.peer) does not respond", exitStatus: Failure.Exit.unreachable)
         }
     }
 }
@@ -101,7 +101,7 @@ struct QueryFollower {
         while true {
             do {
                 let answer = try await query.answer(after: index, from: engine)
-                if retry.count > 0 { warn("The daemon answers again.") }
+                if retry.count > 0 { warn("The daemon responds again.") }
                 retry.reset()
                 index = Self.next(after: index, answer.index)
                 if answer.body != last {
@@ -112,7 +112,7 @@ struct QueryFollower {
             } catch {
                 try Task.checkCancellation()
                 guard last != nil || isPatient, Self.isTemporary(error) else { throw error }
-                if retry.count == 0 { warn("\(error)\nTrying again until it answers.") }
+                if retry.count == 0 { warn("\(error)\nTrying again until it responds.") }
                 try await Task.sleep(for: retry.next())
             }
         }

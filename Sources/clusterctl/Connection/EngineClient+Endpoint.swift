@@ -48,7 +48,7 @@ extension Endpoint {
             return Failure(
                 "cannot connect to \(self): \((cause as? SystemError).map { $0.call == "getaddrinfo" ? "its name has no address" : $0.reason } ?? "\(cause)")",
                 hint: cause is TLSError
-                    ? "If the cluster's own authority has made its certificate, save 'clusterctl proxy ca' to a file and name that with --tls-ca."
+                    ? "If the cluster's own certificate authority issued its certificate, save 'clusterctl proxy ca' to a file and name that with --tls-ca."
                     : "Check that a browser shows the dashboard there.", exitStatus: Failure.Exit.unreachable)
         }
         if let tls = cause as? TLSError { return Advice.failure(for: tls, at: self) }

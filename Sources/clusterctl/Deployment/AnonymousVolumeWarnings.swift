@@ -53,9 +53,9 @@ enum AnonymousVolumeWarnings {
         for spec in updated.map(\.spec)
         where anonymous(of: spec, among: volumes) != nil && anonymous(of: spec, among: copies) == nil {
             session.console.warn(of: [
-                "\(spec.name ?? "") has got a new, empty anonymous volume. If its program now keeps its data there, it has started "
-                    + "without the old data. 'clusterctl data \(spec.stack ?? "")' shows the paths, and 'clusterctl stack rollback "
-                    + "\(spec.stack ?? "")' goes back"
+                "\(spec.name ?? "") got a new, empty anonymous volume. If its program now keeps its data there, "
+                    + "it has started without the old data. 'clusterctl data \(spec.stack ?? "")' shows the paths, "
+                    + "and 'clusterctl stack rollback \(spec.stack ?? "")' rolls back"
             ])
         }
     }

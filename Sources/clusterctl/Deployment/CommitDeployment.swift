@@ -130,7 +130,8 @@ struct CommitDeployment {
         try await deploy(name)
         _ = try await keep(.seconds(seconds))
         session.console.line(
-            "The preview \(name) goes with its branch, or in \(DurationText.human(.seconds(seconds)).firstLowercased)")
+            "The preview \(name) is removed with its branch, or in \(DurationText.human(.seconds(seconds)).firstLowercased)"
+        )
     }
 
     /// - Parameter variables: those that the commit may read.
@@ -159,7 +160,7 @@ struct CommitDeployment {
         for name in project.replacedFiles {
             session.console.line(
                 Terminal.harmless(
-                    "\(name) is not in the repository. The \(variables.count) variables of 'clusterctl stack env' take its place"
+                    "\(name) is not in the repository. The \(variables.count) variables of 'clusterctl stack env' are used instead"
                 ))
         }
         if let (language, dockerfile) = project.written {

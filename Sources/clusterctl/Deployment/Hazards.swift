@@ -16,7 +16,7 @@ enum Hazards {
     /// Asks the person at a terminal. Scripts and pushes go on.
     static func confirm(_ hazards: [String], _ arguments: Arguments, _ session: Session) async throws {
         guard !hazards.isEmpty, session.input.isTerminal, session.console.isInteractive else { return }
-        try await arguments.confirm("Go on?", in: session)
+        try await arguments.confirm("Continue?", in: session)
     }
 
     /// Asks the person at a terminal before a database gets a second server. Scripts get the managers' warning.

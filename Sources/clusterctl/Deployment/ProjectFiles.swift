@@ -168,7 +168,7 @@ struct ProjectFiles {
             if !volume.exists, volume.presentSeed == nil, !getsData {
                 let start = seed.image == nil ? "empty" : "with the files of the project"
                 session.console.line(
-                    Terminal.harmless("\(volume.path) becomes the volume \(volume.name), which begins \(start)"))
+                    Terminal.harmless("\(volume.path) becomes the volume \(volume.name), which starts \(start)"))
             }
             stack.changeMounts {
                 if $0.volumeName == volume.name, $0.volumeOptions?.seed != nil { $0.volumeOptions?.seed = seed }
@@ -186,7 +186,7 @@ struct ProjectFiles {
             for part in places.newParts(of: volume) where archive(of: part) != nil {
                 omissions.append(
                     Omission(
-                        "the files of \(part) do not arrive, because it is a part of the volume \(volume.name)",
+                        "the files of \(part) are not copied, because it is a part of the volume \(volume.name)",
                         remedy: "Mount \(volume.path) too. Then: " + Omission.updateAdvice(for: volume.path.description)
                     ))
             }
@@ -218,9 +218,9 @@ struct ProjectFiles {
             }
             omissions.append(
                 Omission(
-                    "\(volume.path) cannot be read or has more than \(ProjectArchive.limit >> 20) MiB, so its changes do not arrive",
+                    "\(volume.path) cannot be read or has more than \(ProjectArchive.limit >> 20) MiB, so its changes are not copied",
                     remedy:
-                        "Copy files into a task with 'clusterctl cp', or move those that need not arrive out of the project"
+                        "Copy files into a task with 'clusterctl cp', or move the files that tasks do not need out of the project"
                 ))
             return former
         }
@@ -256,7 +256,8 @@ struct ProjectFiles {
         return Failure(
             "\(volume.path) cannot be read, or has more than the \(ProjectArchive.limit >> 20) MiB that a mount can send to the nodes",
             hint:
-                "Copy it to a node with 'sudo rsync -a --numeric-ids --mkpath \(volume.path)\(slash) root@NODE:\(onNode)\(slash)', and mount "
-                + "\(onNode) in its place. To begin without that data, move it out of the project.")
+                "Copy it to a node with 'sudo rsync -a --numeric-ids --mkpath \(volume.path)\(slash) "
+                + "root@NODE:\(onNode)\(slash)', and mount \(onNode) instead. "
+                + "To begin without that data, move it out of the project.")
     }
 }

@@ -109,7 +109,8 @@ struct ReleaseFollower: Sendable {
                 guard ContinuousClock.now < deadline else {
                     throw Failure(
                         "cannot follow release \(number) of \(stack): \((error as? Failure)?.message ?? "\(error)")",
-                        hint: "The managers go on with it. Run 'clusterctl stack releases \(stack)' to see its state.",
+                        hint:
+                            "The managers continue the release. Run 'clusterctl stack releases \(stack)' to see its state.",
                         exitStatus: Failure.Exit.unreachable)
                 }
                 try await Task.sleep(for: Limits.intervals.pauses.upperBound)

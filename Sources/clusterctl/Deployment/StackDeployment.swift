@@ -154,7 +154,7 @@ struct StackDeployment {
             of: Notice.summary(of: stack.notices) + changes.warnings + continuation.release.keptProtections)
         session.console.warn(
             of: continuation.setBack.map {
-                "a change by hand is set back: \($0). 'clusterctl stack edit' keeps changes"
+                "a manual change is set back: \($0). 'clusterctl stack edit' keeps changes"
             })
         await HealthConditions.warn(stack, session)
         await AnonymousVolumeWarnings.warnOfRenames(changes, session)

@@ -18,9 +18,9 @@ enum StackFolders {
         for path in absent where FolderPath.root(of: FolderPath.normalized(path), among: bound) == nil {
             do {
                 try Files.createDirectories(path)
-                session.console.line("folder \(path) created")
+                session.console.line("directory \(path) created")
             } catch {
-                session.console.warn("Warning: the folder \(path) is missing and cannot be created: \(error.reason)")
+                session.console.warn("Warning: the directory \(path) is missing and cannot be created: \(error.reason)")
             }
         }
     }

@@ -40,7 +40,7 @@ enum WorkerBuilds {
                 return try await buildAll(of: stack, logins: logins, after: lost, session)
             } catch let interruption as Interruption {
                 guard lost == nil, let node = interruption.node else { throw interruption.failure }
-                session.console.line(Terminal.harmless("\(node.name) does not answer. Looking for another builder"))
+                session.console.line(Terminal.harmless("\(node.name) does not respond. Looking for another builder"))
                 lost = interruption
             }
         }

@@ -218,7 +218,7 @@ struct LockedCommand: Sendable {
         case .lost(let loss):
             let reason =
                 switch loss {
-                case .silence: "no manager answered for \(requests.times.ttl)"
+                case .silence: "no manager responded for \(requests.times.ttl)"
                 case .sessionEnded: "its session was ended"
                 case .keyChanged: "its key was changed by somebody else"
                 }

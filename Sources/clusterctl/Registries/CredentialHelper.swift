@@ -30,7 +30,7 @@ struct CredentialHelper: Sendable {
             throw failure("get", output)
         }
         guard let entry = try? HTTPJSON.decode(Entry.self, from: output.stdout) else {
-            throw Failure("docker-credential-\(name) does not answer as a credential helper does")
+            throw Failure("docker-credential-\(name) returned an invalid response")
         }
         if entry.username.isEmpty, entry.secret.isEmpty { return nil }
         var credentials = RegistryCredentials(username: entry.username, password: entry.secret, server: server)

@@ -18,16 +18,16 @@ extension TemplateFunction {
             (arguments, _) throws(TemplateProblem) -> TemplateValue in
             try arguments[1].joined(by: arguments[0].text())
         },
-        "split": TemplateFunction(2...2, "a separator and a text") {
+        "split": TemplateFunction(2...2, "a separator and a string") {
             (arguments, _) throws(TemplateProblem) -> TemplateValue in
             try arguments[1].split(at: arguments[0].text())
         },
-        "contains": TemplateFunction(2...2, "a value and a list or text") {
+        "contains": TemplateFunction(2...2, "a value and a list or string") {
             (arguments, _) throws(TemplateProblem) -> TemplateValue in
             if case .list(let values) = arguments[1] { return .truth(values.contains(arguments[0])) }
             return .truth(try arguments[1].text().cut(bytes: try arguments[0].text()).after != nil)
         },
-        "replaceAll": TemplateFunction(3...3, "two texts and the text to change") {
+        "replaceAll": TemplateFunction(3...3, "two strings and the string to change") {
             (arguments, _) throws(TemplateProblem) -> TemplateValue in
             let (old, new) = (try arguments[0].text(), try arguments[1].text())
             let text = try arguments[2].text()
@@ -43,7 +43,7 @@ extension TemplateFunction {
         "base64Decode": TemplateFunction(1...1, "a text") { (arguments, _) throws(TemplateProblem) -> TemplateValue in
             let text = try arguments[0].text()
             guard let data = Data(base64Encoded: text), let decoded = String(validating: data, as: UTF8.self) else {
-                throw TemplateProblem("'\(text.prefix(40))' is not the base64 of a text")
+                throw TemplateProblem("'\(text.prefix(40))' is not base64-encoded text")
             }
             return .text(decoded)
         },
@@ -75,7 +75,7 @@ extension TemplateFunction {
     ) -> TemplateFunction {
         TemplateFunction(2...2, "two whole numbers") { (arguments, _) throws(TemplateProblem) -> TemplateValue in
             guard case .integer(let first) = arguments[0], case .integer(let second) = arguments[1] else {
-                throw TemplateProblem("both must be whole numbers. parseInt makes one of a text")
+                throw TemplateProblem("both must be whole numbers. parseInt converts a string")
             }
             let (value, overflow) = body(first, second)
             if overflow { throw TemplateProblem("the number is too large") }

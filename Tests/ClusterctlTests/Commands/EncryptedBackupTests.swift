@@ -48,7 +48,7 @@ import Testing
         sealed[200_000] ^= 1
         try Files.write(path, sealed)
         let damaged = await daemon.run(["manager", "restore", path], environment: right)
-        #expect(damaged.status == 1 && damaged.error.contains("damaged or incomplete"), "\(damaged)")
+        #expect(damaged.status == 1 && damaged.error.contains("corrupt or incomplete"), "\(damaged)")
         #expect(restored == nil)
     }
 

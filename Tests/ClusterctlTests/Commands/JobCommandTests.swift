@@ -53,7 +53,7 @@ import Testing
         _ = await daemon.run("job", "run", "import", "DATE=monday")
         daemon.state.withLock { state in
             var skipped = JobRun(number: 1, cause: .schedule, state: .skipped, startedAt: Timestamp(seconds: 5))
-            (skipped.times, skipped.message) = (3, "run 1 was still going on")
+            (skipped.times, skipped.message) = (3, "run 1 was still running")
             state.jobRuns.insert(skipped, at: 0)
         }
         let history = await daemon.run(
@@ -116,6 +116,6 @@ import Testing
         let daemon = try StandInDaemon()
         let made = await daemon.run(
             "service", "deploy", "nightly", "--image", "demo:1", "--mode", "replicated-job", "--schedule", "@daily")
-        #expect(made.status == 0 && made.output.contains("nightly runs when its schedule says: @daily"), "\(made)")
+        #expect(made.status == 0 && made.output.contains("nightly runs on the schedule: @daily"), "\(made)")
     }
 }

@@ -111,10 +111,10 @@ import Testing
         }
         _ = try write(text(82, 81), folder)
         let plan = await daemon.run("stack", "plan", "-c", file, "shop").output
-        #expect(plan.hasPrefix("~ service shop_b gives up port 82\n~ service shop_a  its tasks stay\n"), "\(plan)")
+        #expect(plan.hasPrefix("~ service shop_b releases port 82\n~ service shop_a  its tasks stay\n"), "\(plan)")
         let result = await daemon.run("stack", "deploy", "-c", file, "--detach", "shop")
         #expect(
-            result.output == "service shop_b gives up port 82\nservice shop_a updated\nservice shop_b updated\n",
+            result.output == "service shop_b releases port 82\nservice shop_a updated\nservice shop_b updated\n",
             "\(result)")
         let checked = (daemon.state.withLock { $0.checked }?["Services"]?.array ?? []).map { spec in
             (spec["EndpointSpec"]?["Ports"]?.array ?? []).compactMap { $0["PublishedPort"] }

@@ -34,6 +34,6 @@ import Testing
     }
 
     @Test func alertLsAsksForAnUpgrade() async throws {
-        #expect(await (try StandInDaemon()).run("alert", "ls").error.contains("the managers keep no alerts"))
+        #expect(await (try StandInDaemon()).run("alert", "ls").error.contains("the managers do not support alerts"))
     }
 }

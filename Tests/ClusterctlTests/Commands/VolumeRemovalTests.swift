@@ -36,7 +36,7 @@ import Testing
             volume("shop_former", services: []),
             volume("shop_data.old-1", of: nil, services: []) { $0.isSetAside = true },
             volume("shop_common", services: ["blog", "shop_db"]), volume("shop_external"),
-            volume("/srv", of: nil) { $0.keptBecause = "it is a folder of the node" },
+            volume("/srv", of: nil) { $0.keptBecause = "it is a directory of the node" },
             volume("shop_common.old-1", of: nil, services: []) { $0.isSetAside = true },
             volume("shop_two_data", of: "shop_two", services: []),
         ]

@@ -53,7 +53,7 @@ import Testing
 
     @Test(
         arguments: [
-            ("[\n{\"key\":\"a\",\"value\":\"MQ==\"},\n{\"key\":\"b\",\"value\":\"?\"}]", "line 3: member 'value' of b"),
+            ("[\n{\"key\":\"a\",\"value\":\"MQ==\"},\n{\"key\":\"b\",\"value\":\"?\"}]", "line 3: field 'value' of b"),
             (
                 "[\n{\"key\":\"a\",\"value\":\"MQ==\"},\n{\"value\":\"\"}]",
                 "line 3: invalid JSON: member 'key' is missing"

@@ -24,7 +24,7 @@ import Testing
             let refusal = await #expect(throws: (any Error).self) {
                 try await site.start(archive.finished, [("contexts", #"{"": "local:0", "other": "local:1"}"#)])
             }
-            #expect(refusal.map { "\($0)".contains("is not a folder") } == true)
+            #expect(refusal.map { "\($0)".contains("is not a directory") } == true)
         }
     }
 
@@ -33,7 +33,7 @@ import Testing
         try await BuildSite.with { site in
             for query in ["networkmode=host", "networkmode=container:plain", "version=2&networkmode=host"] {
                 var request = HTTPRequest(.post, "/build?\(query)")
-                request.headers[ReachLimit.field] = "token ci lacks admin of container"
+                request.headers[ReachLimit.field] = "token ci lacks admin permission on container"
                 let refusal = await #expect(throws: (any Error).self) { try await site.router.respond(to: request) }
                 #expect(refusal.map { HTTPError(describing: $0).status } == .forbidden, "\(query)")
             }

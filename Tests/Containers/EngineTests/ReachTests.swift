@@ -18,7 +18,7 @@ import Testing
         func status(_ call: String, _ body: String = "", isLimited: Bool = true) async -> HTTPStatus {
             let (method, target) = call.cut(byte: " ")
             var request = HTTPRequest(HTTPMethod(String(method)), String(target ?? ""), body: HTTPBody(body))
-            if isLimited { request.headers[ReachLimit.field] = "token ci lacks admin of container" }
+            if isLimited { request.headers[ReachLimit.field] = "token ci lacks admin permission on container" }
             do { return try await Router(unchecked: routes).respond(to: request).status } catch {
                 return HTTPError(describing: error).status
             }

@@ -65,14 +65,14 @@ struct LogArchiveTests {
         try Files.write(path, bytes)
         let found = try test.find()
         #expect(found == lines.filter(found.contains))
-        #expect(try found == lines || test.parts().parts.last?.warning?.contains("damaged") == true)
+        #expect(try found == lines || test.parts().parts.last?.warning?.contains("corrupt") == true)
     }
 
     @Test(arguments: [false, true]) func linesAreKeptAgainAfterSomebodyHasRemovedOrCutTheFiles(removes: Bool) throws {
         try test.write(["lost"])
         let path = try #require(try test.segments.first)
         if removes { try Files.remove(test.folder.path) } else { try Files.write(path, Files.read(path).dropLast(5)) }
-        #expect(try test.parts().parts.last?.warning?.contains("damaged") == true)
+        #expect(try test.parts().parts.last?.warning?.contains("corrupt") == true)
         try test.write(["new"], from: 1)
         try test.archive.trim(to: 1 << 30, days: 14, at: Timestamp(seconds: 86_400))
         #expect(try test.find() == ["new"] && test.parts().parts.last?.warning == nil)
@@ -96,7 +96,7 @@ struct LogArchiveTests {
         var scan = try test.archive.scan(for: LogSearch())
         #expect(scan.next().lines.count == 1)
         try test.archive.trim(to: 0, days: 14, at: Timestamp(seconds: 5))
-        #expect(scan.next().warning?.contains("removed to make room") == true)
+        #expect(scan.next().warning?.contains("removed to free disk space") == true)
     }
 
     @Test func aTeamReadsAndRemovesOnlyTheLinesThatWereWrittenWithItsLabels() throws {

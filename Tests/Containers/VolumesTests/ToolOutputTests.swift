@@ -22,7 +22,7 @@ import Testing
     func timeoutIsNotReportedAsAWrongPassphrase(retry: String) {
         let errors = retry + "Fatal: wrong password or no key found\n"
         let late = Restic.failure(on: "s3:x", errors: errors, status: .exited(124))
-        #expect("\(late)" == "s3:x has not answered for 45 s")
+        #expect("\(late)" == "s3:x has not responded for 45 s")
         let wrong = Restic.failure(on: "s3:x", errors: errors, status: .exited(12))
         #expect("\(wrong)".hasPrefix("the passphrase does not open the backups in s3:x."))
     }
@@ -35,7 +35,7 @@ import Testing
         #expect("\(changedKey)".contains("shows a key that --known-hosts"))
         let retry = "Stat(<config/>) returned error, retrying after 1.2s: Stat: Access Denied.\n"
         let late = [retry, ""].map { "\(Restic.failure(on: "s3:x", errors: $0, status: .exited(124)))" }
-        #expect(late[0].hasSuffix("x: Stat: Access Denied.") && late[1] == "s3:x has not answered for 45 s")
+        #expect(late[0].hasSuffix("x: Stat: Access Denied.") && late[1] == "s3:x has not responded for 45 s")
         #expect(Restic.reason(in: #"{"message":"Fatal: no config\nIs there a repository?"}"#) == "no config")
         #expect(Restic.reason(in: Self.unreadable) == "read _data/b: input/output error")
     }
@@ -95,8 +95,8 @@ import Testing
         }
         #expect(
             messages == [
-                "sub is a folder. It has: file, link", "sub/link is a link or a special file",
-                "the backup has no file other. The path . lists the top folder",
+                "sub is a directory. It has: file, link", "sub/link is a link or a special file",
+                "the backup has no file other. The path . lists the top-level directory",
             ])
         try await Mutator([listing], spice: [Array("-9".utf8), [10]], seed: 31).feed { bytes, _ in
             guard let size = try? Restic.size(ofFile: "/_data/sub/file", in: bytes) else { return false }

@@ -11,7 +11,7 @@ import Testing
             let body = String(decoding: try await answer.body.collect(upTo: 1 << 10), as: UTF8.self)
             #expect(body.hasPrefix(#"{"errors":[{"code":"UNAUTHORIZED""#))
         }
-        let denied = RegistryHost.answer(HTTPError(.forbidden, "token ci lacks write of image"))
+        let denied = RegistryHost.answer(HTTPError(.forbidden, "token ci lacks write permission on image"))
         #expect(denied.status == .forbidden && denied.headers["WWW-Authenticate"] == nil)
     }
 }

@@ -140,7 +140,7 @@ import Testing
             let call = request(.post, "/containers/create", [ReachLimit.field: "from the client"])
             return try caller.admit(call, to: .write(.container, .all, reach: reach)).headers[ReachLimit.field]
         }
-        #expect(try limit(.write, .possible) == "token ci lacks admin of container")
+        #expect(try limit(.write, .possible) == "token ci lacks admin permission on container")
         #expect(try limit(.admin, .possible) == nil)
         #expect(try limit(.write, .never) == nil)
     }

@@ -160,7 +160,7 @@ import Testing
         let error = #expect(throws: ConfigurationError.self) {
             try IdentityFile(dataDirectory: folder.path).load()
         }
-        #expect(error?.description.contains("is damaged") == true)
+        #expect(error?.description.contains("is corrupt") == true)
     }
 
     @Test func newerFormatIsRefused() throws {

@@ -41,9 +41,9 @@ import Testing
         (#""iat": 1700000100"#, "not valid yet"),
         (#""nbf": 1700000100"#, "not valid yet"), (#""nonce": "m""#, "another login"),
         (#""nonce": null"#, "another login"),
-        (#""sub": """#, "no subject"), (#""email": null"#, "no mail address"),
-        (#""email": "a@example.com@evil.test""#, "no mail address"),
-        (#""email": "jane@exampl\u0435.com""#, "no mail address"), (#""email_verified": false"#, "not verified"),
+        (#""sub": """#, "no subject"), (#""email": null"#, "no email address"),
+        (#""email": "a@example.com@evil.test""#, "no email address"),
+        (#""email": "jane@exampl\u0435.com""#, "no email address"), (#""email_verified": false"#, "not verified"),
         (#""email_verified": null"#, "not verified"), (#""email_verified": false, "xms_edov": true"#, "not verified"),
         (#""_claim_names": {"groups": "src1"}"#, "more groups than"),
     ])
@@ -54,7 +54,7 @@ import Testing
     @Test(arguments: [
         (#""alg": "none""#, "is signed with 'none'"), (#""alg": "HS256""#, "is signed with 'HS256'"),
         (#""alg": "RS256""#, "not signed by"),
-        (#""kid": "two""#, "not signed by"), (#""crit": ["b64"]"#, "no signed"),
+        (#""kid": "two""#, "not signed by"), (#""crit": ["b64"]"#, "not a signed"),
     ])
     func eachWrongHeaderIsRefused(header: String, reason: String) throws {
         #expect(refusal(try provider.token(at: now, nonce: "n", header: header))?.contains(reason) == true)

@@ -198,7 +198,7 @@ import Testing
         try pass(4, in: &world)
         #expect(world.snapshot.get(Service.self, "job")?.jobStatus?.iteration.index == 1)
         let skipped = try #require(runs(world).first { $0.state == .skipped })
-        #expect(skipped.message == "run 1 was still going on" && skipped.times ?? 0 >= 4)
+        #expect(skipped.message == "run 1 was still running" && skipped.times ?? 0 >= 4)
         #expect(runs(world).count == 2 && run(1, world)?.cause == .schedule)
     }
 

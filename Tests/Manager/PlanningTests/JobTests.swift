@@ -371,7 +371,7 @@ import Testing
     }
 
     @Test(arguments: [
-        (["martlet.schedule": "often"], "five fields"), (["martlet.schedule": "0 0 30 2 *"], "never comes"),
+        (["martlet.schedule": "often"], "five fields"), (["martlet.schedule": "0 0 30 2 *"], "matches no date"),
         (["martlet.schedule": "@daily", "martlet.schedule.timezone": "Europe/Nowhere"], "unknown time zone"),
         (["martlet.schedule": "@daily", "martlet.schedule.overlap": "x"], "skip or replace"),
         (["martlet.schedule": "@daily", "martlet.schedule.deadline": "5s"], "at least 10s"),

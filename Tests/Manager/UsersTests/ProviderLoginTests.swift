@@ -82,7 +82,7 @@ import Testing
         #expect(try await world.logInAtProvider(changes: #""email": null, "groups": null"#).status == status)
     }
 
-    @Test(arguments: [("https://id.test/", "calls itself"), ("http://id.test", "no HTTPS URL")])
+    @Test(arguments: [("https://id.test/", "calls itself"), ("http://id.test", "not an HTTPS URL")])
     func issuerMustBeExactAndSecure(issuer: String, reason: String) async throws {
         #expect(
             try await world.call(.post, "/cluster/login-provider", #"{"Issuer": "\#(issuer)"}"#).text.contains(reason))

@@ -40,8 +40,8 @@ import Testing
             ])
         #expect(
             conflicts([try Self.subnet("10.8.3.53/32", nil)]) == [
-                "network shop (10.8.3.0/24) overlaps the host's name server 10.8.3.53, so its containers cannot ask that "
-                    + "directly; names are resolved all the same"
+                "network shop (10.8.3.0/24) overlaps the host's name server 10.8.3.53, so its containers cannot query it "
+                    + "directly; names are still resolved"
             ])
         #expect(conflicts([try Self.subnet("172.16.0.0/12", "tun0")]).first?.contains("gateway-pool") == true)
     }

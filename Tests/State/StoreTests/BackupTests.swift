@@ -182,7 +182,7 @@ import Testing
         let bytes = try Self.backup(try await Self.state(rows: 100)).flatMap { $0 }
         #expect(reason([]).contains("empty"))
         #expect(reason(Array("{\"a\": 1}".utf8)).contains("not a backup"))
-        #expect(reason(Array(bytes.dropLast(40))).contains("cut short"))
+        #expect(reason(Array(bytes.dropLast(40))).contains("truncated"))
         var newer = bytes
         newer[8] = 3
         #expect(reason(newer).contains("format 3") && reason(newer).contains("version"))
@@ -191,7 +191,7 @@ import Testing
         var flipped = bytes
         let name = try #require(bytes.firstRange(of: Array("notes".utf8)))
         flipped[name.lowerBound] ^= 1
-        #expect(reason(flipped).contains("damaged") && !reason(flipped).contains("newer"), "\(reason(flipped))")
+        #expect(reason(flipped).contains("corrupt") && !reason(flipped).contains("newer"), "\(reason(flipped))")
     }
 
     /// Whatever the bytes are, they are refused and not trapped on.

@@ -28,7 +28,7 @@ def recover(target, backup, may_keep_disks, user):
 
     # A backup of one volume has nothing that the other services need.
     servers = [server for server in user.witness.servers if server.is_first]
-    volume = re.fullmatch(r"the (?:volume|folder) (.*)", backup.get("Only") or "")
+    volume = re.fullmatch(r"the (?:volume|folder|directory) (.*)", backup.get("Only") or "")
     ledgers = {server.ledger for server in servers if not volume or volume[1] in server.place}
     user.judge.ignored = {server.ledger for server in servers} - ledgers
     project.return_to(user.shell.deployed[backup["ID"]], ledgers)
@@ -42,7 +42,7 @@ def recover(target, backup, may_keep_disks, user):
     is_partial = result.status == 1 and lacks_only_others(result.output, backup, servers, volume and volume[1])
     if is_partial:
         user.shell.accept(result)
-    if not (result or is_partial) or re.search(r"could not|damaged", result.output):
+    if not (result or is_partial) or re.search(r"could not|damaged|corrupt", result.output):
         user.judge.fault(f"the backup is listed as ok, and recover says: {result.error.strip()[-600:]}",
                          "it is recovered", now())
     if not cluster.is_manager("host1"):

@@ -118,7 +118,7 @@ struct TLSSession: ~Copyable, Sendable {
         switch error {
         case SSL_ERROR_NONE, SSL_ERROR_ZERO_RETURN: break
         case SSL_ERROR_WANT_READ where !pipe.isEnded:
-            if pipe.outgoing.count > Self.answerLimit { failure = .malformed("the other end asks too much") }
+            if pipe.outgoing.count > Self.answerLimit { failure = .malformed("the peer sends too many requests") }
         default: fail()
         }
         if !bytes.isEmpty { return .bytes(bytes) }

@@ -128,7 +128,9 @@ extension HTTP2State {
             }
             while let frame = try frames.next() {
                 if let stream = try receive(frame) { begun.append(stream) }
-                guard output.count <= Limits.answers else { throw HTTP2Error(.tooMuch, "the client reads no answers") }
+                guard output.count <= Limits.answers else {
+                    throw HTTP2Error(.tooMuch, "the client does not read responses")
+                }
             }
         } catch {
             end(error)

@@ -31,5 +31,5 @@ public func withLimit<Value: Sendable>(
 /// Work took longer than `withTimeLimit` allowed.
 public struct TimeLimitPassed: Error, CustomStringConvertible {
     public init() {}
-    public var description: String { "no answer in time" }
+    public var description: String { "no response in time" }
 }

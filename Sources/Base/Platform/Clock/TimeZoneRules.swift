@@ -103,7 +103,7 @@ public struct TimeZoneRules: Sendable, Equatable {
         let times, types: Int
 
         init(_ reader: inout BinaryReader<Failure>) throws(Failure) {
-            guard try reader.raw(4) == Array("TZif".utf8) else { throw .malformed("it begins otherwise") }
+            guard try reader.raw(4) == Array("TZif".utf8) else { throw .malformed("invalid header") }
             version = try reader.integer(UInt8.self)
             _ = try reader.raw(15)
             var counts: [Int] = []

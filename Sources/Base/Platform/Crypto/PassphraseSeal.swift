@@ -18,7 +18,7 @@ public enum PassphraseSeal {
         public var description: String {
             switch self {
             case .wrongPassphrase: "the passphrase is wrong"
-            case .damaged: "the encrypted file is damaged or incomplete"
+            case .damaged: "the encrypted file is corrupt or incomplete"
             case .unknownVersion(let version):
                 "the file is encrypted in format \(version), this version reads \(PassphraseSeal.version)"
             case .outOfMemory(let bytes): "there is not enough memory for the passphrase: it takes \(bytes >> 20) MB"

@@ -14,7 +14,7 @@ extension Metrics {
         read("process_open_fds", "Open file descriptors.") {
             Double((try? Files.list("/proc/self/fd").count - 1) ?? 0)
         }
-        read("process_cpu_seconds_total", "Processor time in seconds, user and system.", isCounter: true) {
+        read("process_cpu_seconds_total", "CPU time in seconds, user and system.", isCounter: true) {
             var usage = rusage()
             getrusage(RUSAGE_SELF.rawValue, &usage)
             return [usage.ru_utime, usage.ru_stime].reduce(0) { $0 + Double($1.tv_sec) + Double($1.tv_usec) / 1e6 }

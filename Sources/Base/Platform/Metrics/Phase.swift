@@ -21,7 +21,7 @@ public enum Phase: String, CaseIterable, Sendable {
     private static let histograms: [Phase: Histogram] = Dictionary(
         uniqueKeysWithValues: allCases.map { phase in
             let histogram = Metrics.shared.histogram(
-                "martlet_phase_seconds", "Time of each step between a wish and a running container.",
+                "martlet_phase_seconds", "Duration of each step between a request and a running container.",
                 labels: ["phase": phase.rawValue])
             return (phase, histogram)
         })

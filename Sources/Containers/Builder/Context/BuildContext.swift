@@ -37,7 +37,7 @@ struct BuildContext: Sendable {
         try await runOnThread(named: "build") {
             // Only a directory can replace a directory, so a link to the node's files is refused.
             guard rename("\(path)/\(number)", other.path) == 0 || errno == ENOENT else {
-                throw EngineError(.invalid, "the build context \(number) is not a folder of the archive")
+                throw EngineError(.invalid, "the build context \(number) is not a directory in the archive")
             }
         }
     }

@@ -112,8 +112,8 @@ extension ContainerRoutes {
         guard let written else { return }
         throw EngineError(
             .conflict,
-            "\(record.name) is a task that has ended. It would write to \(written.target) beside its successor, which destroys a "
-                + "database. Start its service instead")
+            "\(record.name) is a task that has exited. It would write to \(written.target) at the same time as "
+                + "its successor, which corrupts a database. Start its service instead")
     }
 
     private func rename(_ request: HTTPRequest) async throws -> HTTPResponse {

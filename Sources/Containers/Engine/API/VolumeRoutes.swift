@@ -60,7 +60,8 @@ public struct VolumeRoutes: Sendable {
             try await engine.containerVolumes.remove(name, force: force)
         } else if allows(.read, labels, request) {
             throw HTTPError(
-                .forbidden, "Permission denied: the token lacks write of volume \(name.prefix(200)) with its labels")
+                .forbidden,
+                "Permission denied: the token lacks write permission on volume \(name.prefix(200)) with its labels")
         } else if !force {
             throw VolumeStore.missing(name)
         }
@@ -172,8 +173,8 @@ public struct VolumeRoutes: Sendable {
         if takesAll, case .unknown = engine.containerVolumes.needs {
             throw HTTPError(
                 .serviceUnavailable,
-                "no manager has told this node which volumes the services need, so none was removed. Try again when it has one, or "
-                    + "remove volumes by their names")
+                "no manager has reported to this node which volumes the services need, so none was removed. "
+                    + "Try again when it is connected to one, or remove volumes by their names")
         }
         var result = EnginePruned<String>(key: "VolumesDeleted")
         for volume in volumes.all where volume.isLocal && (takesAll || volume.isAnonymous) {

@@ -35,14 +35,14 @@ extension ContainerEngine {
         let layers = try await images.mountableLayers(of: image)
         guard layers.links.count == 1, subpath.map({ Mount.ImageOptions(subpath: $0).isValid }) != false else {
             throw EngineError(
-                .unsupported, "only a file or folder at the top of an image with one layer can be mounted")
+                .unsupported, "only a file or directory at the top of an image with one layer can be mounted")
         }
         var use = ImageUse(subpath: subpath ?? ".")
         let path = "\(layers.base)/\(layers.links[0])/\(use.subpath)"
         // The runtime would follow a link on the host. Layers never change, so this stays true.
         var status = stat()
         guard lstat(path, &status) == 0, [S_IFDIR, S_IFREG].contains(status.st_mode & S_IFMT) else {
-            throw EngineError(.invalid, "the image \(name) has no file or folder \(use.subpath.prefix(200))")
+            throw EngineError(.invalid, "the image \(name) has no file or directory \(use.subpath.prefix(200))")
         }
         use.id = image.id.description
         use.path = path

@@ -49,7 +49,7 @@ struct StoredContainer: Codable {
     private var end: ContainerLife.End? {
         let lost = startedAt.map {
             ContainerExit(
-                code: 128, wasOutOfMemory: false, at: $0, error: "the daemon ended while the container started")
+                code: 128, wasOutOfMemory: false, at: $0, error: "the daemon exited while the container started")
         }
         return (exit ?? lost).map { .init(startedAt: startedAt, exit: $0, startError: startError, isReleased: true) }
     }

@@ -33,17 +33,17 @@ struct DirectoryChange {
     var refusal: EngineError {
         let names = [old, new].map { $0.name(withPath: showsPaths) }
         let words = names.map { $0.contains(byte: " ") ? "\"\($0)\"" : $0 }.joined(separator: " ")
-        var copying = "To take the data along, run 'clusterctl volume replace --copy \(words)'"
+        var copying = "To copy the data, run 'clusterctl volume replace --copy \(words)'"
         if content == .unmounted {
             copying =
                 "No mount contains the new directory, so each restart would delete its files. "
                 + "To keep the data, set the data directory back to \(Self.containerPath(of: old))"
         } else if let was = previous.postgresVersion, let next = run.postgresVersion, was != next {
-            copying = "PostgreSQL \(next) cannot read the files of \(was), so take the data along with a dump"
+            copying = "PostgreSQL \(next) cannot read the files of \(was), so migrate the data with a dump"
         } else if !canCopy {
             copying =
-                "The data cannot be copied, because one directory contains the other. To keep it, go back to the previous settings. "
-                + "To take it along, put the new data directory in another volume"
+                "The data cannot be copied, because one directory contains the other. To keep it, go back to "
+                + "the previous settings. To copy it, put the new data directory in another volume"
         }
         // A restart would stop the previous service, which clients use until the release is complete.
         let restart = previous.service == run.service ? ", or run 'clusterctl service restart \(run.service)'" : ""

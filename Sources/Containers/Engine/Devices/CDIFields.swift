@@ -66,7 +66,7 @@ struct CDIFields {
     func texts(_ key: String) throws(EngineError) -> [String] {
         var texts: [String] = []
         for node in try list(key) {
-            guard let text = node.text else { throw error(key, "must be a list of texts") }
+            guard let text = node.text else { throw error(key, "must be a list of strings") }
             texts.append(text)
         }
         return texts

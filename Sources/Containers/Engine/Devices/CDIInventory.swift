@@ -49,7 +49,7 @@ struct CDIInventory: Sendable {
                 for device in specification.devices {
                     let name = "\(specification.kind)=\(device.name)"
                     if let other = found[name] {
-                        problems.append("\(file): \(name) is also in \(other), so that nobody can have it")
+                        problems.append("\(file): \(name) is also in \(other), so no container can use it")
                         devices[name] = nil
                         continue
                     }

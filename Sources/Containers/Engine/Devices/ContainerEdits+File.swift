@@ -28,7 +28,7 @@ extension ContainerEdits {
             groups.append(group)
         }
         if fields.node("intelRdt") != nil {
-            refusal = "containers of this node cannot have shares of the processor's cache (intelRdt)"
+            refusal = "containers of this node cannot have shares of the CPU's cache (intelRdt)"
         }
         if try !fields.list("netDevices").isEmpty {
             refusal = "containers of this node cannot have network interfaces of the host (netDevices)"

@@ -71,7 +71,8 @@ package final class FolderStore: Sendable {
             let held = all.filter({ $0.value.hold != nil && container.mounts(folder: $0.key) }).keys.min()
         else { return }
         throw EngineError(
-            .conflict, "the folder \(held) is being moved or replaced. 'clusterctl volume ls --cluster' shows its state"
+            .conflict,
+            "the directory \(held) is being moved or replaced. 'clusterctl volume ls --cluster' shows its state"
         )
     }
 }

@@ -34,7 +34,7 @@ extension ContainerEngine {
             let response = try await client.send(
                 HTTPRequest(.get, path, headers: ["Accept": "text/plain;version=0.0.4", "Connection": "close"]))
             guard response.status.code == 200 else {
-                throw HTTPError(.badGateway, "the page \(path) answers \(response.status)")
+                throw HTTPError(.badGateway, "the page \(path) responds with status \(response.status)")
             }
             return try await response.body.collect(upTo: PageLimits.bytes)
         }

@@ -111,7 +111,7 @@ struct ContainerDialer: Sendable {
         try checked(send(socket.rawValue, query, query.count, 0), "send", "the name server \(nameServer)")
         var bytes = [UInt8](repeating: 0, count: DNSMessage.maximumLength)
         let count = recv(socket.rawValue, &bytes, bytes.count, 0)
-        guard count > 0 else { throw EngineError(.runtime, "the name server \(nameServer) does not answer") }
+        guard count > 0 else { throw EngineError(.runtime, "the name server \(nameServer) does not respond") }
         let answer = try DNSMessage(decoding: Array(bytes.prefix(count)))
         guard answer.responseCode == .noError else { return nil }
         return answer.answers.compactMap { if case .a(let address) = $0.data { address } else { nil } }

@@ -59,7 +59,7 @@ private struct ContainerSample: Sendable {
         func disk(_ sample: ContainerSample, _ operation: String) -> UInt64 {
             sample.usage.diskBytes.filter { $0.operation == operation }.reduce(0) { $0 &+ $1.value }
         }
-        var time = family("cpu_seconds_total", "Processor time of a container.", isCounter: true) {
+        var time = family("cpu_seconds_total", "CPU time of a container.", isCounter: true) {
             $0.usage.processorTime
         }
         time.values = time.values.map { ($0.0, $0.1 / 1e9) }
@@ -70,16 +70,16 @@ private struct ContainerSample: Sendable {
             },
             family("memory_limit_bytes", "A container's memory limit, where it has one.") { $0.usage.memoryLimit },
             family("processes", "Processes and threads of a container.") { $0.usage.processes },
-            family("disk_read_bytes_total", "What a container has read from disks.", isCounter: true) {
+            family("disk_read_bytes_total", "Bytes that a container has read from disks.", isCounter: true) {
                 disk($0, "read")
             },
-            family("disk_written_bytes_total", "What a container has written to disks.", isCounter: true) {
+            family("disk_written_bytes_total", "Bytes that a container has written to disks.", isCounter: true) {
                 disk($0, "write")
             },
-            family("network_received_bytes_total", "What a container has received.", isCounter: true) {
+            family("network_received_bytes_total", "Bytes that a container has received.", isCounter: true) {
                 $0.networks.values.reduce(0) { $0 &+ $1.receivedBytes }
             },
-            family("network_sent_bytes_total", "What a container has sent.", isCounter: true) {
+            family("network_sent_bytes_total", "Bytes that a container has sent.", isCounter: true) {
                 $0.networks.values.reduce(0) { $0 &+ $1.sentBytes }
             },
         ]

@@ -114,7 +114,7 @@ struct VolumePlugin: Sendable {
                     headers: ["Accept": Self.contentType, "Content-Type": Self.contentType],
                     body: HTTPBody(try JSON.encode(body))))
         } catch {
-            throw EngineError(.unsupported, "plugin \"\(name)\" does not answer", cause: error)
+            throw EngineError(.unsupported, "plugin \"\(name)\" does not respond", cause: error)
         }
         let bytes = try await response.body.collect(upTo: Self.answerBytes)
         let answer = try? JSON.decode(Answer.self, from: bytes)
@@ -122,7 +122,7 @@ struct VolumePlugin: Sendable {
             throw EngineError(.runtime, "\(method): \(error.prefix(1_000))")
         }
         guard response.status.isSuccess, let answer else {
-            throw EngineError(.runtime, "\(method): plugin \"\(name)\" answered with status \(response.status.code)")
+            throw EngineError(.runtime, "\(method): plugin \"\(name)\" responded with status \(response.status.code)")
         }
         return answer
     }

@@ -52,7 +52,7 @@ extension ImageArchive {
     /// The manifest that a descriptor means; of several platforms this machine's.
     private func manifest(_ descriptor: ContentDescriptor, depth: Int) throws -> StoredManifest {
         guard depth < Self.depthLimit else {
-            throw ImageError(.invalid, "the archive has too many lists in each other")
+            throw ImageError(.invalid, "the archive has too many nested indexes")
         }
         let name = Self.blob(descriptor.digest)
         guard descriptor.isList else {

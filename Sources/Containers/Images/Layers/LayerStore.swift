@@ -45,7 +45,7 @@ struct LayerStore: Sendable {
         guard contains(id) else { throw ImageError(.notFound, "layer \(id) is not unpacked on this node") }
         guard let link = shortName(id) else {
             throw ImageError(
-                .corrupt, "layer \(id) is damaged on this node. Load or pull the image again to repair it")
+                .corrupt, "layer \(id) is corrupt on this node. Load or pull the image again to repair it")
         }
         return "l/" + link
     }

@@ -115,7 +115,7 @@ extension Registries {
         }
         let bytes = collected.bytes
         guard configuration.digest.names(bytes) else {
-            throw ImageError(.corrupt, "the configuration \(configuration.digest) arrived damaged")
+            throw ImageError(.corrupt, "the configuration \(configuration.digest) arrived corrupted")
         }
         return try ImageConfiguration(bytes, of: configuration.digest)
     }

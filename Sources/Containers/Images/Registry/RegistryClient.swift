@@ -66,7 +66,7 @@ actor RegistryClient {
     func address(_ path: String, query: [(name: String, value: String)] = []) async throws -> WebAddress {
         let server = try await findServer()
         guard let address = WebAddress(server.text + path.dropFirst())?.adding(query: query) else {
-            throw ImageError(.invalid, "\(endpoint.name) has no place for \(path.prefix(300))")
+            throw ImageError(.invalid, "\(endpoint.name) has no valid URL for \(path.prefix(300))")
         }
         return address
     }
@@ -155,7 +155,7 @@ actor RegistryClient {
                 let isTried = request.isRepeatable && [408, 500, 502, 503, 504].contains(response.status)
                 guard isBusy || isTried else { return response }
                 requested = RetrySchedule.retryAfter(response["retry-after"], now: time.wall)
-                reason = "\(response.address.authority) answers \(response.failureText)"
+                reason = "\(response.address.authority) responds: \(response.failureText)"
                 last = .success(response)
             } catch let error as TransferError {
                 let isRepeated = hasAnswered && request.sink == nil && request.isRepeatable

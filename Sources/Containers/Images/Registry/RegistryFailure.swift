@@ -63,18 +63,18 @@ extension RegistryClient {
                 "\(name) closes the connection during the TLS handshake: \(error). Try again later, and check the "
                     + "firewalls and proxies on the way")
         case .interrupted: return ImageError(.interrupted, "the connection to \(server) was interrupted: \(error)")
-        case .malformed: return ImageError(.unavailable, "\(name) does not answer as a registry: \(error)")
+        case .malformed: return ImageError(.unavailable, "\(name) does not respond like a registry: \(error)")
         }
     }
 
     /// An answer that is an error, for what it was asked.
     nonisolated func failure(_ response: TransferResponse, _ subject: String) -> ImageError {
-        let text = "\(subject): \(endpoint.name) answers: \(response.failureText)"
+        let text = "\(subject): \(endpoint.name) responds: \(response.failureText)"
         switch response.status {
         case 401, 403:
             let advice =
                 credentials == nil
-                ? "To show who you are, \(endpoint.loginAdvice)" : "Check what this user may do there"
+                ? "To authenticate, \(endpoint.loginAdvice)" : "Check this user's permissions at the registry"
             return ImageError(.denied, "\(text). \(advice)")
         case 404: return ImageError(.notFound, text)
         default:

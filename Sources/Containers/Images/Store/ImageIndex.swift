@@ -23,7 +23,7 @@ struct ImageIndex: Codable, Sendable {
             do {
                 let bytes = try Files.read(path, limit: 256 << 20)
                 guard ChecksummedJSON.isWhole(bytes) else {
-                    throw ImageError(.corrupt, "\(path) is damaged")
+                    throw ImageError(.corrupt, "\(path) is corrupt")
                 }
                 return try JSON.decode(ImageIndex.self, from: bytes)
             } catch {
@@ -36,8 +36,8 @@ struct ImageIndex: Codable, Sendable {
         if let failure = failure as? ImageError, failure.code == .unsupported { throw failure }
         throw ImageError(
             .corrupt,
-            "\(path) and \(copy(of: path)) are damaged. Move them away, and load the images of this node again with 'clusterctl "
-                + "image load'")
+            "\(path) and \(copy(of: path)) are corrupt. Move them away, and load the images of this node again "
+                + "with 'clusterctl image load'")
     }
 
     /// Durable when it returns. The copy may become so later: it is for a file that is damaged when nothing is written.

@@ -55,7 +55,7 @@ struct BlockHeader: Sendable, Equatable {
         var header = BlockHeader(taskID: try reader.string(), task: try reader.string())
         let checksum = CRC32C.checksum(bytes.dropLast(reader.remaining))
         guard try reader.integer(UInt32.self) == checksum, 0 <= first, first <= last, max(size, packedSize) <= sizeLimit
-        else { throw .malformed("the header of a block is damaged") }
+        else { throw .malformed("the header of a block is corrupt") }
         header.first = first
         header.last = last
         header.size = size

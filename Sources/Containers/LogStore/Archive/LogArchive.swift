@@ -26,7 +26,7 @@ public struct LogArchive: Sendable {
     private mutating func openFolder(at path: String, at now: Timestamp) {
         do {
             let folder = try OwnerFolder(at: path)
-            guard folders[folder.owner] == nil else { throw LogsError("another folder has the same owner") }
+            guard folders[folder.owner] == nil else { throw LogsError("another directory has the same owner") }
             folders[folder.owner] = folder
         } catch {
             Logger("logs").warning("cannot open kept logs", ["path": path, "error": "\(error)"])

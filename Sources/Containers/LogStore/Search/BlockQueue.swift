@@ -47,10 +47,10 @@ struct BlockQueue: Sendable {
 
     /// Why lines may be missing from the result.
     var gaps: [String] {
-        (damaged > 0 ? ["\(damaged) damaged blocks or files were skipped"] : [])
-            + (hasLostSegment ? ["lines were removed to make room while the search ran"] : [])
+        (damaged > 0 ? ["\(damaged) corrupt blocks or files were skipped"] : [])
+            + (hasLostSegment ? ["lines were removed to free disk space while the search ran"] : [])
             + unreadable.prefix(1).map {
-                "the folder \($0) is damaged. 'zstd -dc' reads its lines, and it may be removed"
+                "the directory \($0) is corrupt. 'zstd -dc' reads its lines, and it may be removed"
             }
     }
 

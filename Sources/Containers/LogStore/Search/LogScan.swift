@@ -79,7 +79,8 @@ public struct LogScan: Sendable {
         part.counts = counts
         let gaps =
             queue.gaps
-            + (filter.hasGivenUp ? ["it has ended early, because the regular expression needs too many steps"] : [])
+            + (filter.hasGivenUp
+                ? ["the search stopped early, because the regular expression needs too many steps"] : [])
         if !gaps.isEmpty { part.warning = gaps.joined(separator: ", and ") }
         return part
     }

@@ -22,7 +22,7 @@ extension ClusterNames: PeerImages {
         }
         guard let (answer, source) = await find(reference) else { return nil }
         do {
-            let late = ImageError(.unavailable, "\(reference.domain) does not answer")
+            let late = ImageError(.unavailable, "\(reference.domain) does not respond")
             _ = try await withTimeLimit(Self.registryLimit, on: time, orThrow: late) {
                 try await engine.registries.answering(within: Self.registryLimit).describe(reference, credentials)
             }

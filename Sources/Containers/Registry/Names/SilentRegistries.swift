@@ -9,7 +9,7 @@ final class SilentRegistries: Sendable {
         var domain: String
         var limit: Duration
 
-        var description: String { "\(domain) does not answer within \(limit)" }
+        var description: String { "\(domain) does not respond within \(limit)" }
     }
 
     private static let skipTime: Duration = .seconds(60)

@@ -144,7 +144,7 @@ final class BlobUploads: Sendable {
                 guard blob.digest == digest else {
                     throw RepositoryError(
                         .badRequest, .digestInvalid,
-                        "the blob arrived damaged: its digest is \(blob.digest), not \(digest)")
+                        "the blob arrived corrupted: its digest is \(blob.digest), not \(digest)")
                 }
                 try images.content.commit(blob)
                 _ = images.content.reserve(digest, for: limits.unnamed)
@@ -162,7 +162,7 @@ final class BlobUploads: Sendable {
 
     private func find(_ id: String, _ repository: String) throws -> Upload {
         guard let upload = state.withLock({ $0.uploads[id] }), upload.repository == repository else {
-            throw RepositoryError(.notFound, .uploadUnknown, "there is no such upload here. Begin again")
+            throw RepositoryError(.notFound, .uploadUnknown, "there is no such upload here. Start the upload again")
         }
         return upload
     }

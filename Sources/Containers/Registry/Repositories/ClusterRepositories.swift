@@ -101,7 +101,7 @@ package struct ClusterRepositories: RepositoryIndex {
             }
         } catch {
             try Task.checkCancellation()
-            Logger("registry").debug("the leader cannot be asked", ["error": "\(error)"])
+            Logger("registry").debug("the leader cannot be reached", ["error": "\(error)"])
         }
         return replica.store.snapshot
     }
@@ -160,7 +160,7 @@ package struct ClusterRepositories: RepositoryIndex {
         guard response.status.isSuccess else {
             let answer = try await response.body.collect(upTo: Limits.answerBytes)
             let message = (try? HTTPJSON.decode(Refusal.self, from: answer))?.message
-            throw HTTPError(response.status, message ?? "the leader answers \(response.status.code)")
+            throw HTTPError(response.status, message ?? "the leader responds with status \(response.status.code)")
         }
         return try await response.decode(RepositoryState.self)
     }

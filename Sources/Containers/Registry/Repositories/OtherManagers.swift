@@ -38,7 +38,7 @@ struct OtherManagers: Sendable {
             for manager in managers {
                 let silent = HTTPError(
                     .serviceUnavailable,
-                    "the manager \(manager.description.hostname) may have \(digest), but does not answer. Push again")
+                    "the manager \(manager.description.hostname) may have \(digest), but does not respond. Push again")
                 group.addTask {
                     do {
                         let source = ManagerBlobs(client: try client(of: manager))

@@ -139,7 +139,7 @@ package struct ImageRelay: Sendable {
     private func ask(_ nodeID: String, _ request: HTTPRequest) async throws -> HTTPResponse {
         if nodeID == ownID, let own { return try await own.respond(to: request) }
         let client = client(nodeID)
-        let late = HTTPError(.gatewayTimeout, "node \(nodeID) does not answer")
+        let late = HTTPError(.gatewayTimeout, "node \(nodeID) does not respond")
         return try await withTimeLimit(Limits.answer, on: time, orThrow: late) { try await client.send(request) }
     }
 

@@ -164,7 +164,7 @@ final class NodeImageSource: ImageSource {
     private func askLeader(_ request: HTTPRequest) async throws -> HTTPResponse {
         let response: HTTPResponse
         do { response = try await nodes.askLeader(request) } catch let error as HTTPError {
-            throw ImageError(.unavailable, "the leader cannot be asked for images", cause: error)
+            throw ImageError(.unavailable, "the leader cannot be queried for images", cause: error)
         }
         if response.status.isSuccess || response.headers[Self.addressField] != nil { return response }
         if response.headers[Self.comingField] != nil { throw ImageIsComing() }
@@ -172,7 +172,7 @@ final class NodeImageSource: ImageSource {
             .flatMap { try? HTTPJSON.decode(Refusal.self, from: $0) }
         throw ImageError(
             response.status == .notFound ? .notFound : .unavailable,
-            answer?.message ?? "the leader answers \(response.status.code)")
+            answer?.message ?? "the leader responds with status \(response.status.code)")
     }
 
     private struct Refusal: Decodable { let message: String }

@@ -40,7 +40,7 @@ final class OwnImages: Sendable {
         switch answer.status {
         case .noContent: break
         case .notFound: return false
-        default: throw HTTPError(.serviceUnavailable, "the leader does not say who is a member. Try again")
+        default: throw HTTPError(.serviceUnavailable, "the leader did not return the list of members. Try again")
         }
         members.withLock { members in
             if members.count >= Limits.members { members = [:] }

@@ -6,7 +6,7 @@ final class SilenceLimit: Sendable {
     /// The source sent nothing for the whole time.
     struct Passed: Error, CustomStringConvertible {
         let limit: Duration
-        var description: String { "nothing came for \(limit)" }
+        var description: String { "no data was received for \(limit)" }
     }
 
     /// Since when somebody waits; nil while nobody does.

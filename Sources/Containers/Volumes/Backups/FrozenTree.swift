@@ -102,7 +102,9 @@ struct FrozenTree: Sendable {
     }
 
     private mutating func update(_ level: Level) throws {
-        guard level.path.count < Limits.depth else { throw EngineError(.invalid, "its folders are nested too deeply") }
+        guard level.path.count < Limits.depth else {
+            throw EngineError(.invalid, "its directories are nested too deeply")
+        }
         var unmatched = Set(try Files.names(in: level.copy))
         for name in try Files.names(in: level.source) where !(level.path.isEmpty && isLeftOut(FileTree.text(name))) {
             if FileTree.text(name).hasPrefix(bytes: FolderContent.asidePrefix) { continue }

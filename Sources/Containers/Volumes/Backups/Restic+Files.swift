@@ -34,13 +34,14 @@ extension Restic {
         }
         let shown = path.after(bytes: "/\(root)/") ?? "."
         guard let entry = entries.first(where: { $0.path == path }) else {
-            throw EngineError(.notFound, "the backup has no file \(shown.prefix(300)). The path . lists the top folder")
+            throw EngineError(
+                .notFound, "the backup has no file \(shown.prefix(300)). The path . lists the top-level directory")
         }
         if entry.type == "file" { return max(0, entry.size ?? 0) }
         guard entry.type == "dir" else { throw EngineError(.invalid, "\(shown) is a link or a special file") }
         let names = Array(entries.compactMap { $0.path?.after(bytes: path + "/") })
         let list = names.prefix(namesInMessage).joined(separator: ", ") + (names.count > namesInMessage ? ", ..." : "")
-        throw EngineError(.invalid, "\(shown) is a folder. " + (names.isEmpty ? "It is empty" : "It has: \(list)"))
+        throw EngineError(.invalid, "\(shown) is a directory. " + (names.isEmpty ? "It is empty" : "It has: \(list)"))
     }
 
     private func dump(_ path: String, in snapshotID: String, to writer: HTTPBodyWriter) async throws {

@@ -17,7 +17,7 @@ extension Restic {
     ) throws -> Value {
         guard output.status.isSuccess || isAccepted else { throw failure(output) }
         do { return try JSON.decode(type, from: Array(output.stdout.split(separator: 10).last ?? [])) } catch {
-            throw EngineError(.runtime, "restic has given an answer that this version cannot read", cause: error)
+            throw EngineError(.runtime, "restic returned output that this version cannot read", cause: error)
         }
     }
 
@@ -46,7 +46,7 @@ extension Restic {
         let reason = reason(in: errors) ?? "\(status)"
         func mentions(_ texts: String...) -> Bool { texts.contains { errors.cut(bytes: $0).after != nil } }
         if status == timedOut, !mentions("retrying after") || mentions(wrongPassword) {
-            return EngineError(.runtime, "\(url) has not answered for \(firstAnswerSeconds) s")
+            return EngineError(.runtime, "\(url) has not responded for \(firstAnswerSeconds) s")
         }
         if mentions(wrongPassword) {
             return EngineError(
@@ -57,9 +57,9 @@ extension Restic {
         if isDamage(errors) {
             let advice = mentions("load snapshot", "loading snapshot") ? ". \(StoredSnapshot.adviceOnUnreadable)" : ""
             return HTTPError(
-                .internalServerError, "\(url) is damaged: \(reason)\(advice)", reason: ErrorReason.damagedBackup)
+                .internalServerError, "\(url) is corrupt: \(reason)\(advice)", reason: ErrorReason.damagedBackup)
         }
-        let advice = isLocked(errors) ? ". The lock of a host that is down ends after 30 minutes" : ""
+        let advice = isLocked(errors) ? ". The lock of a host that is down expires after 30 minutes" : ""
         return EngineError(.runtime, "restic has failed on \(url): \(reason)\(advice)")
     }
 

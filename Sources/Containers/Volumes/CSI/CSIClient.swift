@@ -57,7 +57,7 @@ struct CSIClient: Sendable {
                 return try await GRPCClient(connection).call("/csi.v1.\(method)", request)
             }
             guard answer.count <= Self.answerBytes else {
-                throw ProtobufReader.Malformed(description: "the answer is too long")
+                throw ProtobufReader.Malformed(description: "the response is too long")
             }
             return try Message(ProtobufReader(answer))
         } catch {

@@ -111,7 +111,7 @@ struct CSIPlugin: Sendable {
             }
         }
         guard let made = try answer.messages(1).first, try !made.text(2).isEmpty else {
-            throw CSIClient.Failure(description: "CreateVolume: the answer has no volume", isFinal: false)
+            throw CSIClient.Failure(description: "CreateVolume: the response has no volume", isFinal: false)
         }
         var info = CSIVolume.Info()
         (info.volumeID, info.context) = (try made.text(2), try made.map(3))

@@ -66,11 +66,13 @@ struct FolderInspector: Sendable {
             "\(exclusion(of: path) == nil ? Files.resolved(existing) ?? "" : existing)/\(path.after(bytes: existing) ?? "")"
         )
         guard exclusion(of: real) == nil, !leavesItsFolder(path, for: real), look(at: path)?.kind != .system else {
-            throw EngineError(.invalid, "\(path) is shared, belongs to the system, or is a link out of another folder")
+            throw EngineError(
+                .invalid, "\(path) is shared, belongs to the system, or is a link out of another directory")
         }
         if let below = mounts.first(where: { $0.point != real && Files.isWithin($0.point, real) }) {
             throw EngineError(
-                .invalid, "another file system is mounted in \(path), at \(below.point). Mount it outside of the folder"
+                .invalid,
+                "another file system is mounted in \(path), at \(below.point). Mount it outside of the directory"
             )
         }
         return real

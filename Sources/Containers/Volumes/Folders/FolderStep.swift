@@ -80,7 +80,7 @@ struct FolderStep: Sendable {
             folders.containers.volumes.wakeListener()
             guard isKept else { return nil }
             return "\(path) has files that are newer than its backup, so it is kept as it is. "
-                + "'clusterctl backup restore \(path)' goes back to the backup"
+                + "'clusterctl backup restore \(path)' restores the backup"
         }
         try await install()
         let aside = try await folder.asidePath(at: operation.createdAt)

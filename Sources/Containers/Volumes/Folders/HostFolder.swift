@@ -38,7 +38,7 @@ struct HostFolder: Sendable {
 
     /// A directory with its data. `cleanUp` removes what this has made for a single file.
     func readable(for purpose: String) throws -> String {
-        guard kind != nil else { throw EngineError(.notFound, "the node no longer has the folder \(name)") }
+        guard kind != nil else { throw EngineError(.notFound, "the node no longer has the directory \(name)") }
         guard isFile else { return path }
         let entry = "\(workFolder(purpose))/\(Self.fileEntry)"
         try Files.createDirectories(workFolder(purpose), mode: 0o700)

@@ -132,7 +132,9 @@ struct NodeFolders: Sendable {
     /// Forgets a folder. Its files are deleted only if an operation has set them aside.
     func remove(_ path: String) async throws {
         guard let entry = store[path] else { return }
-        guard entry.hold == nil else { throw EngineError(.conflict, "the folder \(path) is being moved or replaced") }
+        guard entry.hold == nil else {
+            throw EngineError(.conflict, "the directory \(path) is being moved or replaced")
+        }
         try await refuseRunning(with: path)
         if entry.setAside != nil { try await HostFolder.delete(try await folder(at: path).path, loop: loop) }
         await store.change { $0[path] = nil }
@@ -143,6 +145,6 @@ struct NodeFolders: Sendable {
         let user = await containers.list().first {
             ($0.isAlive || $0.state == .starting) && $0.specification.mounts(folder: path)
         }
-        if let user { throw EngineError(.conflict, "the container \(user.name) still uses the folder \(path)") }
+        if let user { throw EngineError(.conflict, "the container \(user.name) still uses the directory \(path)") }
     }
 }

@@ -27,7 +27,7 @@ struct GlusterDriver: VolumeDriver {
             let parts = (options["volume"] ?? name).split(byte: "/").map(String.init)
             guard let first = parts.first, parts.allSatisfy({ ObjectName.isValid($0, minimumLength: 1) }) else {
                 throw refusal(
-                    "the option volume must be the name of a GlusterFS volume, optionally with a folder: volume=files/shop"
+                    "the option volume must be the name of a GlusterFS volume, optionally with a directory: volume=files/shop"
                 )
             }
             (volume, folder) = (first, parts.count > 1 ? "/" + parts.dropFirst().joined(separator: "/") : nil)
@@ -72,7 +72,7 @@ struct GlusterDriver: VolumeDriver {
         if try await isMounted(path) { return path }
         try await unmount(volume, for: "", isLast: true)
         let line = ((try? Files.readText(path + ".log")) ?? "").lines.last { $0.cut(bytes: "] E [").after != nil }
-        let reason = line?.cut(bytes: ": ").after ?? "no server answers"
+        let reason = line?.cut(bytes: ": ").after ?? "no server responds"
         throw EngineError(
             .runtime,
             "cannot mount the GlusterFS volume \(source.volume) of \(source.servers.joined(separator: ", ")): \(reason.prefix(200))"

@@ -72,7 +72,7 @@ struct OperationStep: Sendable {
         if let path = try await runOnThread(named: "volume", { needed.first { !Files.exists($0) } }) {
             throw EngineError(
                 .invalid,
-                "it lacks \(path), which the tasks mount. Copy it there. A file of a project can also get :ro, and travel with 'stack deploy --files send'"
+                "it lacks \(path), which the tasks mount. Copy it there. A file of a project can also get :ro, and be sent with 'stack deploy --files send'"
             )
         }
         for image in operation.images { try await fetchImage(image) }

@@ -9,7 +9,7 @@ import Platform
 struct FullPool: Sendable {
     /// For `VolumeActivity.problems`.
     static let problem =
-        "its pool is full and cannot grow. Free room on the node's disk, or delete files and the snapshots that have them"
+        "its pool is full and cannot grow. Free some space on the node's disk, or delete files and the snapshots that have them"
 
     private enum Limits {
         /// A round may read the extents of millions of files.

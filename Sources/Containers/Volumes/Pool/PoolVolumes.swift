@@ -83,7 +83,9 @@ final class PoolVolumes: Sendable {
         _ lineage: String, describedAs description: NodeVolume? = nil, mayStayInMemory: Bool = false,
         _ body: (inout PoolVolume) async throws -> Value
     ) async throws -> Value {
-        guard PoolVolume.isID(lineage) else { throw EngineError(.invalid, "'\(lineage.prefix(70))' is no lineage") }
+        guard PoolVolume.isID(lineage) else {
+            throw EngineError(.invalid, "'\(lineage.prefix(70))' is not a valid lineage")
+        }
         try await open()
         await locks.enter(lineage)
         defer { locks.leave(lineage) }

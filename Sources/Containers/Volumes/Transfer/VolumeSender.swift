@@ -111,7 +111,7 @@ extension VolumeOrders {
 extension Int64? {
     /// The two nodes get their orders at slightly different times, so the other node tries again.
     fileprivate func orNotOrdered() throws(EngineError) -> Int64 {
-        guard let self else { throw EngineError(.conflict, "the leader has not told it to send the volume") }
+        guard let self else { throw EngineError(.conflict, "the leader has not instructed it to send the volume") }
         return self
     }
 }

@@ -189,7 +189,7 @@ public actor ResolverClient {
         }
         try await stream.write(try ResolverProtocol.frame(request.fit(for: peer)))
         guard let json = try await frames.next() else {
-            throw ResolverError(.notRunning, "it ended before it answered")
+            throw ResolverError(.notRunning, "it exited before it responded")
         }
         let reply = try ResolverProtocol.decode(ResolverReply.self, from: json)
         if case .failed(let message) = reply { throw ResolverError(.refused, message) }
@@ -221,7 +221,7 @@ public actor ResolverClient {
         }
     }
 
-    private func unexpected() -> ResolverError { ResolverError(.protocolViolation, "an unexpected answer") }
+    private func unexpected() -> ResolverError { ResolverError(.protocolViolation, "an unexpected response") }
 
     private static func meansNoListener(_ error: SystemError) -> Bool {
         error.errno == ENOENT || error.errno == ECONNREFUSED
@@ -262,7 +262,7 @@ public actor ResolverClient {
                 if isFit(peer) { return }
             }
             if let status = child.status {
-                throw ResolverError(.notRunning, "it ended with \(status); see \(logPath)")
+                throw ResolverError(.notRunning, "it exited with \(status); see \(logPath)")
             }
             try await loop.time.pause(for: .milliseconds(5))
         }

@@ -6,7 +6,7 @@ public enum ResolverCommand {
     static let usage = """
         Usage: clusterd resolver --run-dir DIR [--upstream IP[:PORT]]... [--resolv-conf FILE] [--log-level LEVEL]
 
-        Answers the containers of this node by name. Started by clusterd, and outlives it.
+        Resolves DNS names for the containers of this node. Started by clusterd, and outlives it.
         """
 
     struct Options: Equatable {

@@ -372,10 +372,10 @@ public struct DiscoveryAPI: Sendable {
     }
 
     static let readsByLease = Metrics.shared.counter(
-        "martlet_discovery_reads_by_lease_total", "Reads that this manager answered as the leader, by its lease.")
+        "martlet_discovery_reads_by_lease_total", "Reads that this manager served as the leader, by its lease.")
     private static let readsByQuorum = Metrics.shared.counter(
         "martlet_discovery_reads_by_quorum_total",
-        "Reads that this manager answered as the leader, once a majority had confirmed that it is.")
+        "Reads that this manager served as the leader, once a majority had confirmed that it is.")
 
     private func response(_ answer: DiscoveryAnswer, _ options: ReadOptions? = nil) -> HTTPResponse {
         var answer = answer

@@ -75,7 +75,7 @@ extension TransactionRoutes {
             case .refused(let message): throw HTTPError(.badRequest, message)
             }
         }
-        throw HTTPError(.internalServerError, "others change the same entries of the catalog all the time. Try again")
+        throw HTTPError(.internalServerError, "the same catalog entries keep changing concurrently. Try again")
     }
 
     /// Results and errors in the order of the operations.

@@ -187,7 +187,7 @@ extension KeyVersion: PartRow {
                 session: UnsafeRawBufferPointer(rebasing: row[RowOffset.session..<key]),
                 isDeleted: row[RowOffset.deleted] == 1)
         }
-        guard let packed else { throw StoreError(.malformed, "a version of a key is damaged") }
+        guard let packed else { throw StoreError(.malformed, "a version of a key is corrupt") }
         self.packed = packed
     }
 

@@ -49,7 +49,7 @@ extension Catalog {
     ) throws(HTTPError) -> QueryResult {
         guard known.admitsAll(at: now) ?? isOpen() else {
             throw HTTPError(
-                .forbidden, "Permission denied: the prepared query or its token lacks read of catalog")
+                .forbidden, "Permission denied: the prepared query or its token lacks read permission on catalog")
         }
         let selection = known.query.selection
         let found = instances(for: selection).shuffled()

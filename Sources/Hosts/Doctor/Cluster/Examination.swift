@@ -58,7 +58,7 @@ package struct Examination: Sendable {
             let blocked = addresses.filter(Set(answers.flatMap { (try? $0.get()) ?? [] }).contains)
             guard !blocked.isEmpty else { return nil }
             return Finding(
-                .warning, .ports, on: report.name, "connections to \(blocked.joined(separator: ", ")) get no answer",
+                .warning, .ports, on: report.name, "connections to \(blocked.joined(separator: ", ")) get no response",
                 advice:
                     "Open these ports to visitors in the host's firewall and in the provider's, or keep the node out of DNS."
             )
@@ -74,7 +74,8 @@ package struct Examination: Sendable {
                 guard !silent.isEmpty else { return nil }
                 let names = silent.map(\.displayName).joined(separator: ", ")
                 return Finding(
-                    .error, .network, on: report.name, "its \(packets) on overlay networks get no answer from \(names)",
+                    .error, .network, on: report.name,
+                    "its \(packets) on overlay networks get no response from \(names)",
                     advice: advice)
             }
             return [
@@ -163,7 +164,7 @@ package struct Examination: Sendable {
             return Finding(.warning, .nodes, on: name, "the leader's version cannot examine nodes", advice: upgrade)
         }
         return Finding(
-            .error, .nodes, on: name, "the node does not answer: \(error.firstLine)",
+            .error, .nodes, on: name, "the node does not respond: \(error.firstLine)",
             advice: "Run 'systemctl status clusterd' and 'clusterctl doctor' on its host.")
     }
 

@@ -64,7 +64,7 @@ extension NodeReport {
             add(isFull ? .error : .warning, .disks, "\(name) has only \(space.free >> 20) MiB free", advice: freeSpace)
         }
         if kinds.isDisjoint(with: [.diskFull, .noInodes]), let inodes = disk.inodes, inodes.free < inodes.total / 50 {
-            add(.warning, .disks, "\(name) has room for \(inodes.free) more files", advice: freeSpace)
+            add(.warning, .disks, "\(name) has inodes for only \(inodes.free) more files", advice: freeSpace)
         }
         if kinds.isDisjoint(with: [.diskFull, .noInodes, .diskReadOnly]), let failure = disk.failure {
             add(
@@ -95,7 +95,7 @@ extension NodeReport {
         guard !answers.contains(where: { (try? $0.get()) == true }) else { return }
         let list = servers.map(\.description).joined(separator: ", ")
         add(
-            .warning, .names, servers.isEmpty ? "the host has no name server" : "no name server answers (\(list))",
+            .warning, .names, servers.isEmpty ? "the host has no name server" : "no name server responds (\(list))",
             advice:
                 "Check /etc/resolv.conf. Until then, neither containers nor image pulls find names outside the cluster."
         )

@@ -49,7 +49,7 @@ package struct ConsulPlan: Sendable {
                     !$0.string("Type").isEmpty || $0.string("CheckID") == "serfHealth"
                 }) {
                     notes.append(
-                        "\(title) keeps its present health: Consul's agent ran its checks, and the cluster does not")
+                        "\(title) keeps its current health: Consul's agent ran its checks, and the cluster does not")
                 }
             } else {
                 notes.append("\(title) \(kept)")

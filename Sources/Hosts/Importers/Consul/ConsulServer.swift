@@ -62,7 +62,8 @@ package struct ConsulServer: Sendable {
         guard response.isSuccess else {
             let text = String(decoding: response.body.prefix(200), as: UTF8.self).trimmed
             throw Failure(
-                "Consul answers \(response.status) for \(target): \(text)", hint: response.status == 403 ? hint : nil)
+                "Consul responds with \(response.status) for \(target): \(text)",
+                hint: response.status == 403 ? hint : nil)
         }
         return response.body
     }

@@ -142,7 +142,7 @@ package struct DockerImport: Sendable {
     func wait(while missing: () async throws -> String?) async throws {
         let deadline = clock.monotonic + options.timeout
         while let reason = try await missing() {
-            guard clock.monotonic < deadline else { throw Failure("the time is over, and \(reason)") }
+            guard clock.monotonic < deadline else { throw Failure("timed out, and \(reason)") }
             try await clock.pause(for: .milliseconds(200))
         }
     }

@@ -74,7 +74,7 @@ struct Journal: Codable, Sendable, Equatable {
         case .stopping, .copied: "It may be stopped on both sides. Docker has the newest data." + forward + back
         case .started, .leaving: "It may be stopped on both sides. The cluster has the newest data." + forward + back
         case .done: "It stays in the cluster, which has the newest data."
-        case .discarding, .copiedBack, .returning: "It is on its way back to Docker, and may not run there yet." + back
+        case .discarding, .copiedBack, .returning: "It is being moved back to Docker, and may not run there yet." + back
         }
     }
 

@@ -47,7 +47,7 @@ package struct DockerSource: Sendable {
                         || !shell.isLocal || node.id == here?.id
                 else {
                     throw Failure(
-                        "Docker's host \(entry.name) and the node \(node.displayName) are not the machines that answer",
+                        "Docker's host \(entry.name) and the node \(node.displayName) are not the machines that respond",
                         hint: "If they are two machines, use --node \(entry.name)=\(node.displayName).")
                 }
             }
@@ -139,7 +139,7 @@ package struct DockerSource: Sendable {
                 engine = EngineClient(
                     peer: address, headers: [:], transport: { try await client.send($0) },
                     unreachable: { error, _ in
-                        Failure("Docker does not answer at \(address): \(error)", exitStatus: Failure.Exit.unreachable)
+                        Failure("Docker does not respond at \(address): \(error)", exitStatus: Failure.Exit.unreachable)
                     })
             }
             // In an older version of the API, Docker would hide settings, and drop them when a service is updated.

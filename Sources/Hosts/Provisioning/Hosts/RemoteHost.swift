@@ -36,7 +36,7 @@ struct RemoteHost: Sendable {
         }
         if let info, info.swarm.localNodeState != .pending { return info }
         let log = try await login.run("journalctl -u clusterd -n 8 --no-pager -o cat").stdoutText.trimmed
-        throw Failure("\(name): clusterd does not answer. The end of its log:\n\(log)")
+        throw Failure("\(name): clusterd does not respond. The end of its log:\n\(log)")
     }
 
     /// The public addresses at which ssh reaches the host. A host behind a one-to-one NAT does not know them itself.

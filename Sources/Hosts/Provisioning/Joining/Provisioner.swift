@@ -236,7 +236,8 @@ package struct Provisioner: Sendable {
         for finding in findings where !errors.contains(finding) { progress.warning(finding.text) }
         guard errors.isEmpty else {
             throw Failure(
-                errors.map(\.text).joined(separator: "\n"), hint: Self.resumeHint + " --ignore-checks goes on anyway.")
+                errors.map(\.text).joined(separator: "\n"), hint: Self.resumeHint + " --ignore-checks continues anyway."
+            )
         }
     }
 

@@ -63,7 +63,8 @@ package struct Maintenance: Sendable {
             let running = try await reboot(node, on: host, unlockKey: unlockKey).imageVersion
             guard running == version else {
                 throw Failure(
-                    "version \(version) did not come up, and the host has returned to \(running ?? "its former image")")
+                    "version \(version) did not come up, and the host has returned to \(running ?? "its previous image")"
+                )
             }
             return result(version, host)
         }
@@ -80,7 +81,7 @@ package struct Maintenance: Sendable {
 
     private static func ownHostObstacle(_ host: HostSurvey) -> String? {
         (try? Files.readText("/proc/sys/kernel/random/boot_id"))?.trimmed == host.bootID
-            ? "its reboot would end this command. Run the command on another machine" : nil
+            ? "its reboot would interrupt this command. Run the command on another machine" : nil
     }
 
     /// Logs in to all hosts before anything changes, then does `work` on one node at a time.
@@ -142,7 +143,7 @@ package struct Maintenance: Sendable {
             try await health().nodes.contains(where: { $0.id != node.id && $0.managerStatus != nil })
         else { return }
         try await cluster.call(.post, ["swarm", "transfer"])
-        try await wait(node, "handing over the lead") {
+        try await wait(node, "transferring the leadership") {
             try await health().nodes.contains { $0.id != node.id && $0.managerStatus?.leader == true }
                 ? nil : "it still leads"
         }
@@ -162,7 +163,7 @@ package struct Maintenance: Sendable {
                 let tasks = try await cluster.fetch(
                     [ClusterTask].self, ["tasks"], query: [EngineClient.filters(["node": [node.id]])])
                 let count = tasks.unfinished.leavingOnDrain.count
-                return count == 0 || node.status.state != .ready ? nil : "\(count) of its tasks have not ended"
+                return count == 0 || node.status.state != .ready ? nil : "\(count) of its tasks have not stopped"
             }
             try await handOverLead(from: node)
             // The host may close the connection before it answers.

@@ -29,7 +29,7 @@ package struct AptRepository: Sendable {
         guard isArmored || key.first.map({ $0 == 0xC6 || $0 & 0xFC == 0x98 }) == true else {
             throw Failure(
                 "the key of the repository is not a public OpenPGP key",
-                hint: "Use martlet.gpg from the repository's folder.")
+                hint: "Use martlet.gpg from the repository's directory.")
         }
     }
 

@@ -110,7 +110,8 @@ enum DrillRestore {
         if nodes.contains(where: \.status.isDoubted) { return nil }
         let services = site.serviceIDs.compactMap { snapshot.get(Service.self, $0) }.map(drill.originalName)
         let subject = services.isEmpty ? "a volume" : "the copy of \(services.joined(separator: ", "))"
-        throw Refusal(.invalid, (["no node has free room for \(subject)"] + reasons.prefix(3)).joined(separator: ". "))
+        throw Refusal(
+            .invalid, (["no node has enough capacity for \(subject)"] + reasons.prefix(3)).joined(separator: ". "))
     }
 
     private static func start(_ site: Drill.Site, of drill: Drill, in transaction: inout Transaction) throws {

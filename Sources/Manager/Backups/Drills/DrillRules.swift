@@ -28,7 +28,7 @@ enum DrillRules {
             {
                 guard request.backupID == nil || backup.id == open.backupID else {
                     throw Refusal(
-                        .invalid, "another drill of \(stack) is under way. Wait for it, or end it with --cancel")
+                        .invalid, "another drill of \(stack) is under way. Wait for it, or cancel it with --cancel")
                 }
                 return open
             }
@@ -44,7 +44,7 @@ enum DrillRules {
         _ request: DrillRequest, id: String, in transaction: inout Transaction, features: [any LeaderFeature]
     ) throws -> Drill {
         guard let stack = request.stack, let name = request.name else {
-            throw Refusal(.invalid, "the members Stack and Name are needed")
+            throw Refusal(.invalid, "the fields Stack and Name are required")
         }
         guard Stack.isName(name), !name.hasPrefix(bytes: DrillName.prefix) else {
             throw Refusal(

@@ -85,7 +85,7 @@ struct DrillTrial {
         for service in services {
             let name = drill.originalName(of: service)
             guard let task = runningTask(of: service), task.createdAt <= since, let nodeID = task.nodeID else {
-                throw Refusal(.invalid, "\(name) has ended on the restored data: \(cause(of: service))")
+                throw Refusal(.invalid, "\(name) has exited on the restored data: \(cause(of: service))")
             }
             let last = results[service.id]
             guard let command = service.spec.backupCheck, last == nil || last?.failure != nil else { continue }

@@ -13,7 +13,9 @@ extension AccessView {
     /// Checks that a caller with rights to some volumes may back up a stack, or test its backups.
     func checkRight(toBackupsOf stack: String?) throws(Refusal) {
         guard let stack else {
-            throw Refusal(.forbidden, "Permission denied: \(caller) lacks write of all volumes. Name one of its stacks")
+            throw Refusal(
+                .forbidden, "Permission denied: \(caller) lacks write permission on all volumes. Name one of its stacks"
+            )
         }
         guard showsServices(of: stack) else { throw Refusal(.notFound, "there is no stack \(stack.prefix(80))") }
         try checkOwner(of: stack)
@@ -33,7 +35,9 @@ extension AccessView {
         throw Refusal(
             .forbidden,
             "Permission denied: this makes a copy of the data of \(stack), and \(caller) lacks "
-                + (denied.volume.isFolder ? "admin of service for a folder" : "write of a volume") + " of that stack")
+                + (denied.volume.isFolder
+                    ? "admin permission on service for a bind mount" : "write permission on a volume")
+                + " of that stack")
     }
 }
 

@@ -115,7 +115,7 @@ package struct DataOverview {
             else { return nil }
             var place = DataPlace(of: service.spec, at: mount.target, .externalVolume)
             place.source = mount.source
-            place.unsaved = "its data is with its driver"
+            place.unsaved = "its driver stores its data"
             return place
         }
     }

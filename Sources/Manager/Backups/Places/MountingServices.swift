@@ -144,7 +144,7 @@ extension ClusterTask {
 extension ClusterVolume {
     /// `the folder /srv/db on host1`. A share is on no node.
     package var title: String {
-        "the \(volume.isFolder ? "folder" : "volume") \(volume.shortName)"
+        "the \(volume.isFolder ? "directory" : "volume") \(volume.shortName)"
             + (volume.mounting == nil ? " on \(hostname)" : "")
     }
 }

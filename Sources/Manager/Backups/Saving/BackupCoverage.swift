@@ -20,7 +20,7 @@ package enum BackupCoverage: Equatable {
 
         package var description: String {
             switch self {
-            case .driver(let name): "the driver \(name) has its data"
+            case .driver(let name): "the driver \(name) stores its data"
             case .share: "it mounts a share or a device"
             case .largeFolder: "it has more than \(BackupSelection.folderSizeLimit / 1_000_000_000) GB"
             case .earlierVersion: "its node runs an earlier version of clusterd"

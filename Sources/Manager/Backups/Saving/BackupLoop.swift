@@ -115,7 +115,7 @@ public actor BackupLoop {
         }
         if let running = all.first(where: { $0.phase == .running }) {
             throw Refusal(
-                .invalid, "the backup \(running.id) is running. 'clusterctl backup ls' shows when it has ended")
+                .invalid, "the backup \(running.id) is running. 'clusterctl backup ls' shows when it has finished")
         }
         for old in all.filter({ $0.phase == .failed }).dropLast(Limits.failedBackups) {
             transaction.delete(ClusterBackup.self, old.id)
@@ -204,7 +204,7 @@ public actor BackupLoop {
     private func readBack(_ rows: [VolumeBackup], from repository: BackupRepository) async throws -> [VolumeBackup] {
         var sound: [VolumeBackup] = []
         for var row in rows {
-            subjects[""] = ["reading \(row.subject) back, because the target was damaged"]
+            subjects[""] = ["reading \(row.subject) back, because the target was corrupt"]
             do {
                 try await storage.verify(row.id, in: repository)
                 row.reading = .init(at: clock.wall, isDamaged: false)
@@ -324,7 +324,7 @@ public actor BackupLoop {
                 defer { tasks.cancelAll() }
                 return try await tasks.next() ?? []
             }
-            guard volumes.count == group.count else { throw Refusal(.invalid, "the node's answer is not complete") }
+            guard volumes.count == group.count else { throw Refusal(.invalid, "the node's response is incomplete") }
             progress.note(volumes, of: group, selection)
             for (record, volume) in zip(group, volumes) where volume.isTooLarge == true {
                 await note(size: volume.size, of: record.id)

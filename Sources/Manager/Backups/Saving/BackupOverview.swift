@@ -29,7 +29,8 @@ package struct BackupOverview {
             var entry = BackupListing.Entry(backup, saved: rows.filter { $0.backupID == backup.id })
             for (subject, extent) in snapshot.damagedParts(of: backup) {
                 entry.failures.append(
-                    "\(subject): \(extent == .damaged ? "it is damaged" : "it may share the damage of another backup")")
+                    "\(subject): \(extent == .damaged ? "it is corrupt" : "it may share corrupt data with another backup")"
+                )
                 if entry.damage != .damaged { entry.damage = extent }
             }
             return entry
@@ -167,8 +168,8 @@ package struct BackupOverview {
                 let backup = snapshot.backups.last(where: { $0.phase == .done && $0.volumeBackups.contains(row.id) })
             else { return nil }
             return "\(row.displayName) on \(record.hostname) has shrunk from \(ByteSize.decimal(size)) to "
-                + "\(ByteSize.decimal(row.loss?.size ?? 0)). 'clusterctl backup restore \(name) --backup \(backup.id)' brings the "
-                + "data back. If it was meant, run 'clusterctl backup run \(name)'"
+                + "\(ByteSize.decimal(row.loss?.size ?? 0)). 'clusterctl backup restore \(name) --backup "
+                + "\(backup.id)' restores the data. If this was intended, run 'clusterctl backup run \(name)'"
         }
     }
 

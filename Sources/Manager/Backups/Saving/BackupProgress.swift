@@ -115,7 +115,7 @@ struct BackupProgress {
                     saved[name]?.removeAll { $0.record.isSame(as: entry.record) }
                     fail(
                         [entry.record],
-                        "the leader does not find its snapshot. A folder as the target must be shared by all nodes")
+                        "the leader does not find its snapshot. A target directory must be shared by all nodes")
                     continue
                 }
                 var row = VolumeBackup(id: found.id, of: entry.record, entry.volume, in: backup)

@@ -137,7 +137,7 @@ struct BackupRoutes: VolumeRecordRoutes {
             }
             let plan = try UndoPlan(record, scope, rules)
             if let planned = request.query["restoredAt"], planned != "\(plan.restoredAt.seconds)" {
-                throw HTTPError(.conflict, "another restore has ended meanwhile. Run the command again")
+                throw HTTPError(.conflict, "another restore has finished meanwhile. Run the command again")
             }
             for operation in plan.operations where body.isPlan != true { try transaction.put(operation) }
             return plan
@@ -168,7 +168,7 @@ struct BackupRoutes: VolumeRecordRoutes {
         let view = try api.view(for: request)
         let backup = try view.find(VolumeBackup.self, try request.capture("id"), for: .write)
         if backup.volume.isFolder {
-            try view.check(.admin, .service, with: backup.volume.labels, for: "the files of a folder of a node")
+            try view.check(.admin, .service, with: backup.volume.labels, for: "the files of a bind mount")
         }
         let mounts = (backup.uses ?? []).flatMap { view.snapshot.named(Service.self, $0.service) }
             .flatMap { $0.spec.taskTemplate.containerSpec?.mounts ?? [] }.filter { $0.volumeName == backup.volume.name }

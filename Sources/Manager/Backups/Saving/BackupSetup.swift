@@ -50,7 +50,7 @@ struct BackupSetup {
                 throw HTTPError(.conflict, "the settings of backups were changed meanwhile. Try again")
             }
             if isNewTarget, transaction.snapshot.backups.contains(where: { $0.phase == .running }) {
-                throw Refusal(.invalid, "a backup is running. Change the target when it has ended")
+                throw Refusal(.invalid, "a backup is running. Change the target when it has finished")
             }
             if isNewTarget {
                 written.failedChecks = []
@@ -127,7 +127,7 @@ struct BackupSetup {
         if asked == nil, target?.isFolder == true { return nil }
         do {
             guard target?.isFolder == false else {
-                throw Refusal(.invalid, "they mount a shared folder themselves. Use an S3 or SFTP target")
+                throw Refusal(.invalid, "they mount a shared directory themselves. Use an S3 or SFTP target")
             }
             let earlier = api.snapshot.all(Node.self) {
                 !$0.status.hasLeft && !$0.reaches(dispatchLevel: DispatchLevel.backupGateway)

@@ -65,7 +65,7 @@ struct TargetUpkeep: Sendable {
             guard let id = all.first(where: { $0.has(BackupTag.unreadable) })?.id else { continue }
             throw HTTPError(
                 .internalServerError,
-                "\(repository.url) is damaged: the snapshot \(id) cannot be read. \(StoredSnapshot.adviceOnUnreadable)",
+                "\(repository.url) is corrupt: the snapshot \(id) cannot be read. \(StoredSnapshot.adviceOnUnreadable)",
                 reason: ErrorReason.damagedBackup)
         }
         try await write { try $0.noteLostSnapshots(cluster: stored.cluster, volumes: stored.volumes) }

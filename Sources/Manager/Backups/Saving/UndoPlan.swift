@@ -65,7 +65,7 @@ struct UndoPlan {
         let command = "clusterctl volume replace --empty \(words.joined(separator: " "))"
         return
             "no service uses \(record.title), because \(current) has replaced it. The undo does not change \(current). "
-            + "To use the data that it brings back, run '\(command)' afterwards, and deploy the release that mounts "
+            + "To use the data that it restores, run '\(command)' afterwards, and deploy the release that mounts "
             + "\(record.volume.shortName). Later writes then stay in \(current)"
     }
 

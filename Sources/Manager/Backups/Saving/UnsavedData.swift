@@ -60,8 +60,8 @@ struct UnsavedData {
                     "Move the data to a volume or below /srv"
                 )
             let paths = (use.excludedPaths + use.mounts.prefix(1).map(\.target)).joined(separator: ",")
-            return "the directory \(record.volume.name) \(fact). \(fix), or mount it read-only. "
-                + "The label \(BackupLabel.exclude)=\(paths) on the service \(use.service.name ?? "") ends this warning"
+            return "the directory \(record.volume.name) \(fact). \(fix), or mount it read-only. The label "
+                + "\(BackupLabel.exclude)=\(paths) on the service \(use.service.name ?? "") turns this warning off"
         }
     }
 

@@ -160,7 +160,7 @@ package struct RebalancePlan {
             guard let task = plan.tasks[index].first(where: { $0.id == id }),
                 let target = plan.place(task, from: index, avoidsIt: true)
             else { return }
-            plan.move(task, from: index, to: target, "makes room for \(waiting.placeName(in: snapshot))")
+            plan.move(task, from: index, to: target, "frees capacity for \(waiting.placeName(in: snapshot))")
         }
         plan.loads[index].add(pending)
         self = plan

@@ -109,14 +109,14 @@ package struct Autoscaler {
         // A change farther ahead than the cooldown is from a leader whose clock ran ahead.
         let rested = seen.lastChange.map { abs(($0 - seen.now).seconds) >= policy.cooldown.seconds } ?? true
         guard rested, seen.monotonic - begin >= policy.cooldown else {
-            return .stay("\(need.words). \(recent) would do, which is not done before the cooldown is over")
+            return .stay("\(need.words). \(recent) would be enough, but the cooldown is not over")
         }
         return .change(to: max(recent, (seen.replicas + 1) / 2), because: need.words)
     }
 
     private static func need(_ target: ScalePolicy.Target, _ seen: Observation) -> Need {
         let values = seen.usage.compactMap(target.value)
-        guard !values.isEmpty else { return Need(replicas: seen.replicas, words: "no figures of \(target.name)") }
+        guard !values.isEmpty else { return Need(replicas: seen.replicas, words: "no metrics for \(target.name)") }
         let sum = values.reduce(0, +)
         let (used, present) = (sum / target.perTask, Double(seen.replicas))
         // Tasks without figures use nothing when more are asked for, and their full part when fewer are.

@@ -28,10 +28,10 @@ package struct ScalePolicy {
         /// The meaning of an `average` for each task: `CPU at 93%, wanted are 70%`.
         func words(_ average: Double) -> String {
             guard let share else {
-                return "\(name) at \(Self.number(average)) for each task, wanted are \(Self.number(perTask))"
+                return "\(name) at \(Self.number(average)) per task, the target is \(Self.number(perTask))"
             }
             let percent = { (share: Double) in "\(Int(min(share * 100, 1e9).rounded()))%" }
-            return "\(name) at \(percent(average / perTask * share)), wanted are \(percent(share))"
+            return "\(name) at \(percent(average / perTask * share)), the target is \(percent(share))"
         }
 
         private static func number(_ value: Double) -> String {
@@ -95,7 +95,8 @@ extension ServiceSpec {
                     + "\(ScaleLabel.requests), \(ScaleLabel.metric) and \(ScaleLabel.schedule)")
         }
         guard let highest = try number(ScaleLabel.max) ?? (targets.isEmpty ? Self.mostReplicas : nil) else {
-            throw JobSchedule.Failure(description: "the label \(ScaleLabel.max) is missing: the most replicas")
+            throw JobSchedule.Failure(
+                description: "the label \(ScaleLabel.max) is missing: it sets the maximum number of replicas")
         }
         // Tasks that do not run use nothing, so that nothing would bring them back.
         let lowest = try number(ScaleLabel.min) ?? (targets.isEmpty ? 0 : 1)
@@ -153,16 +154,16 @@ extension ServiceSpec {
         }
         if let text = labels?[ScaleLabel.requests] {
             guard let target = Double(text), target > 0, target.isFinite else {
-                throw Self.wrong(ScaleLabel.requests, "must be the requests a second that each task should get")
+                throw Self.wrong(ScaleLabel.requests, "must be the requests per second that each task should get")
             }
-            targets.append(.init(measure: .requests, perTask: target, name: "requests a second", share: nil))
+            targets.append(.init(measure: .requests, perTask: target, name: "requests per second", share: nil))
         }
         if let text = labels?[ScaleLabel.metric] {
             let metric: ScaleMetric
             do { metric = try ScaleMetric(text) } catch { throw Self.wrong(ScaleLabel.metric, "is wrong: \(error)") }
             guard let target = labels?[ScaleLabel.metricTarget].flatMap({ Double($0) }), target > 0, target.isFinite
             else {
-                throw Self.wrong(ScaleLabel.metricTarget, "must be how much of \(metric.name) each task should have")
+                throw Self.wrong(ScaleLabel.metricTarget, "must be the target value of \(metric.name) per task")
             }
             targets.append(.init(measure: .metric, perTask: target, name: metric.name, share: nil))
         } else if labels?[ScaleLabel.metricTarget] != nil {

@@ -113,7 +113,7 @@ struct CapacitySurvey {
         let listed =
             names.prefix(Limits.warnings).joined(separator: " or ")
             + (names.count > Limits.warnings ? " or others" : "")
-        let loss = "the other nodes could not carry the loss of \(listed). Run 'clusterctl capacity' for details"
+        let loss = "the other nodes could not absorb the loss of \(listed). Run 'clusterctl capacity' for details"
         return (names.isEmpty ? [] : [loss])
             + NodeStrain.all(in: snapshot, usage).prefix(Limits.warnings).compactMap(warning)
     }
@@ -134,7 +134,7 @@ struct CapacitySurvey {
         guard let task = tasks.max(by: { (amount($0), $1.id) < (amount($1), $0.id) }), stays(task),
             let target = RebalancePlan.target(for: task, strain, snapshot, usage).map(snapshot.hostname)
         else { return nil }
-        let start = "\(strain.text(snapshot, usage)), and \(task.placeName(in: snapshot)) does not move by itself"
+        let start = "\(strain.text(snapshot, usage)), and \(task.placeName(in: snapshot)) does not move automatically"
         if let volume = task.boundVolumes?.first {
             let source = snapshot.hostname(of: strain.nodeID)
             return
@@ -148,7 +148,7 @@ struct CapacitySurvey {
             task.runsBeside == true
             ? "job stop \(task.serviceName) \(task.jobIteration?.index ?? 0)"
             : "service update --force \(task.serviceName)"
-        return "\(start), because it is a job. Let it finish, or end this run with 'clusterctl \(command)'"
+        return "\(start), because it is a job. Let it finish, or stop this run with 'clusterctl \(command)'"
     }
 
     /// Whether the task is a job, or has data that a command can take to another node.

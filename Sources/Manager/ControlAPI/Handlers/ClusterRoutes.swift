@@ -146,7 +146,7 @@ struct ClusterRoutes: Sendable {
     }
 
     private static func rotated(_ text: String) throws -> String {
-        guard var token = JoinToken(text) else { throw HTTPError(.internalServerError, "the join token is damaged") }
+        guard var token = JoinToken(text) else { throw HTTPError(.internalServerError, "the join token is corrupt") }
         token.secret = Identifier.random()
         return token.description
     }

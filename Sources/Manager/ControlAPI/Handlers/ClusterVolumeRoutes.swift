@@ -33,7 +33,7 @@ struct ClusterVolumeRoutes: Sendable {
         }
         leader.post("/cluster/volumes/bind", .write(.volume, .byLabels, reach: .never)) { api, request in
             try await Self(api: api).decide(request) { choices, choice, view in
-                guard let node = choice.node else { throw Refusal(.invalid, "the member Node is missing") }
+                guard let node = choice.node else { throw Refusal(.invalid, "the field Node is missing") }
                 return try choices.bind(to: try view.findNode(node), allowsEmpty: choice.allowsEmpty ?? false)
             }
         }

@@ -18,7 +18,7 @@ extension HTTPClient {
         }
         let answer = try? HTTPJSON.decode([String: String].self, from: bytes)
         throw HTTPError(
-            response.status, answer?["message"] ?? "the node answers \(response.status)",
+            response.status, answer?["message"] ?? "the node responds with status \(response.status)",
             reason: answer?["reason"].flatMap(ErrorReason.init(rawValue:)))
     }
 }

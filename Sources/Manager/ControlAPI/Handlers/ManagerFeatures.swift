@@ -63,7 +63,7 @@ extension ServiceSpec: ManagerFeatureUser {
                 [labels, taskTemplate.containerSpec?.labels].contains { $0?[DiscoveryLabel.enable] == "true" },
                 CommandLevel.taskDiscovery, "the label \(DiscoveryLabel.enable)"
             ),
-            (isScaled, CommandLevel.workloads, "numbers of replicas that follow the load"),
+            (isScaled, CommandLevel.workloads, "autoscaling"),
             (labels?[JobParameters.label] != nil, CommandLevel.workloads, "jobs with parameters"),
             (hasStagedUpdates, CommandLevel.workloads, "canaries and blue-green updates"),
             (hasCheckLabels, CommandLevel.taskChecks, "readiness checks, leader checks and reports"),

@@ -72,7 +72,8 @@ struct PlacementRoutes: Sendable {
             }
             if let moves = wish.moves {
                 guard !rebalance.isUnderWay else {
-                    throw HTTPError(.conflict, "tasks are being moved already. 'clusterctl rebalance --stop' ends that")
+                    throw HTTPError(
+                        .conflict, "tasks are being moved already. 'clusterctl rebalance --stop' stops that")
                 }
                 rebalance.begin(try moves.map { try planned($0, transaction.snapshot) }, at: transaction.now)
             }

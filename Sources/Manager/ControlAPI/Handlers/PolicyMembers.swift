@@ -27,7 +27,7 @@ struct PolicyMembers: Decodable {
             let advice =
                 Suggestion.nearest(to: unknown.lowercased(), among: known).map { "Did you mean '\($0)'?" }
                 ?? "It can have: \(known.joined(separator: ", "))"
-            throw HTTPError(.badRequest, "\(object) has no member '\(unknown.prefix(64))'. \(advice)")
+            throw HTTPError(.badRequest, "\(object) has no field '\(unknown.prefix(64))'. \(advice)")
         }
     }
 

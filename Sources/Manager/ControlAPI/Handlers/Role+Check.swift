@@ -19,10 +19,10 @@ extension Role {
             throw Refusal(.invalid, "a role can have 1 to \(Self.entryLimit) stacks, and as many domains")
         }
         if let wrong = stacks?.first(where: { !Stack.isName($0) }) {
-            throw Refusal(.invalid, "'\(wrong.prefix(64))' is no name of a stack")
+            throw Refusal(.invalid, "'\(wrong.prefix(64))' is not a valid stack name")
         }
         if let wrong = domains?.first(where: { RouteHost($0)?.isPattern != false }) {
-            throw Refusal(.invalid, "'\(wrong.prefix(64))' is no domain such as example.com")
+            throw Refusal(.invalid, "'\(wrong.prefix(64))' is not a domain such as example.com")
         }
     }
 }

@@ -257,8 +257,8 @@ package struct ServiceRoutes: Sendable {
                 namesHazards: !Self.isRollout(request))
             guard let replicas = kept.spec.replicas, replicas != changed.spec.replicas else { return warnings }
             return warnings + [
-                "the managers choose the number of replicas of \(kept.name ?? kept.id), which stays \(replicas). Use 'clusterctl "
-                    + "service scale' to set it all the same"
+                "the managers choose the number of replicas of \(kept.name ?? kept.id), which stays "
+                    + "\(replicas). Use 'clusterctl service scale' to set it anyway"
             ]
         }
     }

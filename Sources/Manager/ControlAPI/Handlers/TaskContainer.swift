@@ -42,8 +42,8 @@ extension AccessView {
         guard allows(access, containerOf: task) else {
             throw Refusal(
                 .forbidden,
-                "Permission denied: \(caller) lacks \(access.rawValue) of container \(task.containerName) with the "
-                    + "labels of its service")
+                "Permission denied: \(caller) lacks \(access.rawValue) permission on container "
+                    + "\(task.containerName) with the labels of its service")
         }
         if access > .read { try checkReach(of: task) }
         if access > .read, task.desiredState == .ready, let service = snapshot.get(Service.self, task.serviceID),

@@ -33,7 +33,7 @@ struct ConnectionQuestion {
         if let service = [client.service, server.service].compactMap(\.self).first(where: \.spec.isOnHostNetwork) {
             throw Refusal(
                 .invalid,
-                "\(service.name ?? "") is on the host's network, where policies do not apply. Ask with its node's address"
+                "\(service.name ?? "") is on the host's network, where policies do not apply. Use its node's address"
             )
         }
         if let address = server.address {
@@ -88,7 +88,7 @@ struct ConnectionQuestion {
         if ports.isEmpty {
             let meant = service.endpoint.ports?.first { $0.publishedPort == UInt32(port.numbers.lowerBound) }
             let hint =
-                meant.map { "Ask for the container's port \($0.targetPort)" } ?? "Visitors of routes count as 'proxy'"
+                meant.map { "Use the container's port \($0.targetPort)" } ?? "Visitors of routes count as 'proxy'"
             answer.add("\(server.party.peer) does not publish its port \(port). \(hint)", allows: false)
         } else if ports.allSatisfy(PortAddresses(of: service.spec).isLocal),
             !["127.0.0.1", "::1"].contains("\(visitor.peer)")

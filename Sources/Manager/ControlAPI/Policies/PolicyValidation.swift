@@ -91,11 +91,11 @@ struct PolicyValidation {
         }
         if let peers = peers(.incoming) {
             if RouteLabels.areIn(spec.labels), !peers.contains(.proxy), !peers.contains(.any) {
-                warnings.append("the routes of \(name) will not answer. Add 'proxy' to the label \(from)")
+                warnings.append("the routes of \(name) will not respond. Add 'proxy' to the label \(from)")
             }
             if spec.endpointSpec?.ports?.isEmpty == false, !peers.contains(where: isOutside) {
                 warnings.append(
-                    "the published ports of \(name) will not answer. Add addresses, such as 0.0.0.0/0, to the label \(from)"
+                    "the published ports of \(name) will not respond. Add addresses, such as 0.0.0.0/0, to the label \(from)"
                 )
             }
         }

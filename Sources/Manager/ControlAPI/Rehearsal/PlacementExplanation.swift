@@ -173,7 +173,7 @@ struct PlacementExplanation {
             // The list of tasks has the reasons too, unless it is cut.
             .init("Waiting", wanted.count > Limits.tasks ? waiting : []),
             .init(
-                "Tasks that could move and make room (clusterctl rebalance)",
+                "Tasks that could move and free capacity (clusterctl rebalance)",
                 (moves ?? []).map { "\($0.taskName) from \(name($0.from)) to \(name($0.to))" }),
             .init("Displaced by tasks of higher priority", displaced),
             .init("Last update", [status].compactMap(\.self)),

@@ -166,7 +166,7 @@ struct UpdateRehearsal {
                 (step.action, step.reason) = (.replace, old.flatMap { reason(toReplace: $0) })
             }
             if [.create, .replace].contains(step.action), let path = unaskedFolder(of: task, groups, after) {
-                let doubt = "the node may differ, because only the deployment asks which one has \(path)"
+                let doubt = "the node may differ, because only the deployment checks which node has \(path)"
                 step.reason = step.reason.map { "\($0), and \(doubt)" } ?? doubt
             }
             if let promotion, task.createdAt >= promotion { step.afterPromotion = true }

@@ -124,7 +124,7 @@ struct RequestLogs: Sendable {
             HTTPRequest(
                 .post, AccessLog.Query.path, headers: ["Content-Type": "application/json"],
                 body: HTTPBody(try JSON.encode(query))))
-        guard response.status == .ok else { throw HTTPError(.badGateway, "it answers \(response.status)") }
+        guard response.status == .ok else { throw HTTPError(.badGateway, "it responds with status \(response.status)") }
         return response
     }
 

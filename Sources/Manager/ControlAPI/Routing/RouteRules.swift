@@ -82,7 +82,8 @@ struct RouteRules {
         guard let policy = view.policy, !mayUse(host, spec) else { return }
         let denial = "Permission denied: \(view.caller)"
         guard !host.isPattern else {
-            throw Refusal(.forbidden, "\(denial) lacks admin of service, which is needed for the route \(host)")
+            throw Refusal(
+                .forbidden, "\(denial) lacks admin permission on service, which is needed for the route \(host)")
         }
         let domains = policy.domains(for: spec.labels ?? [:])
         throw Refusal(

@@ -74,7 +74,7 @@ struct FileReferenceValidation: Sendable {
         guard let id = reference.secretID else { throw ServiceValidation.invalid("only a secret can be a variable") }
         guard (1...Limits.componentBytes).contains(variable.utf8.count),
             variable.utf8.allSatisfy({ $0.isAlphanumeric || "_.-".utf8.contains($0) })
-        else { throw ServiceValidation.invalid("'\(variable.prefix(60))' is no name of a variable") }
+        else { throw ServiceValidation.invalid("'\(variable.prefix(60))' is not a valid variable name") }
         guard let data = snapshot.get(Secret.self, id)?.spec.data?.bytes else { return }
         guard data.count <= Limits.variableBytes, !data.contains(0), String(validating: data, as: UTF8.self) != nil
         else {

@@ -107,8 +107,9 @@ package struct ServiceReach: Sendable {
         let name = rule.key ?? "\(rule.prefix ?? "")*"
         throw Refusal(
             .forbidden,
-            "Permission denied: \(view.caller) lacks \(rule.access.rawValue) of \(rule.kind.rawValue) '\(name.prefix(200))', which "
-                + "a label \(DiscoveryLabel.enable).* grants to the service. Remove it, or ask an administrator to deploy"
+            "Permission denied: \(view.caller) lacks \(rule.access.rawValue) permission on "
+                + "\(rule.kind.rawValue) '\(name.prefix(200))', which a label \(DiscoveryLabel.enable).* grants to "
+                + "the service. Remove it, or ask an administrator to deploy"
         )
     }
 

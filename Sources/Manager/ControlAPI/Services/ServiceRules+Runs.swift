@@ -26,7 +26,7 @@ extension ServiceRules {
         try JobParameters.check(parameters, against: try? service.spec.jobParameters())
         let going = service.jobRuns?.count { $0.cause == .request && !$0.isOver } ?? 0
         guard going < Self.runsAtOnce else {
-            throw Refusal(.invalid, "\(going) runs of this job are still going on. Wait until one has ended")
+            throw Refusal(.invalid, "\(going) runs of this job are still running. Wait until one has finished")
         }
         var status = service.jobStatus ?? JobStatus()
         let number = status.nextNumber

@@ -71,8 +71,9 @@ extension ServiceRules {
         else { return team }
         throw Refusal(
             .forbidden,
-            "Permission denied: \(view.caller) cannot change the labels, networks or ports of \(service.name ?? ""), because the route "
-                + "\(lost) relies on the rights of those who wrote them. The stack \(stack) belongs to: \(owner)")
+            "Permission denied: \(view.caller) cannot change the labels, networks or ports of "
+                + "\(service.name ?? ""), because the route \(lost) relies on the permissions of their authors. "
+                + "The stack \(stack) belongs to: \(owner)")
     }
 
     private static func priority(of spec: ServiceSpec?) -> Int {

@@ -79,14 +79,14 @@ package struct ServiceRules: Sendable {
             throw Refusal(.notFound, "service \(name) has no version \(number). \(Self.numbers(versions))")
         }
         guard number != versions.last?.number else {
-            throw Refusal(.invalid, "version \(number) is the present one of service \(name)")
+            throw Refusal(.invalid, "version \(number) is the current version of service \(name)")
         }
         let missing = VersionHistory.missing(version.spec, in: view.snapshot)
         guard missing.isEmpty else {
             throw Refusal(
                 .invalid,
-                "version \(number) of service \(name) needs what was removed: \(missing.joined(separator: ", ")). Choose another "
-                    + "version, or update the service")
+                "version \(number) of service \(name) needs objects that were removed: "
+                    + "\(missing.joined(separator: ", ")). Choose another version, or update the service")
         }
         var spec = try ServiceValidation(view, features).checked(version.spec, serviceID: service.id)
         spec.mode = service.spec.mode
@@ -111,7 +111,7 @@ package struct ServiceRules: Sendable {
         guard missing.isEmpty else {
             throw Refusal(
                 .invalid,
-                "the former settings of service \(service.spec.name ?? service.id) need what was removed: "
+                "the previous settings of service \(service.spec.name ?? service.id) need objects that were removed: "
                     + "\(missing.joined(separator: ", ")). Update the service instead")
         }
         var spec = former.keepingProtections(of: service.spec, isAutomatic: false)
@@ -140,8 +140,8 @@ package struct ServiceRules: Sendable {
         guard running >= wanted else {
             throw Refusal(
                 .invalid,
-                "\(running) of \(wanted) canaries of service \(name) run, so the others are not updated. See 'clusterctl service ps "
-                    + "\(name) --all', or take the version back with 'clusterctl service rollback \(name)'")
+                "\(running) of \(wanted) canaries of service \(name) run, so the others are not updated. See "
+                    + "'clusterctl service ps \(name) --all', or roll back with 'clusterctl service rollback \(name)'")
         }
         var result = service
         result.promotedVersion = service.specVersion

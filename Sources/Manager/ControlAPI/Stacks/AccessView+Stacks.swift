@@ -36,8 +36,9 @@ extension AccessView {
         guard !allows(.write, stack: stack) else { return }
         throw Refusal(
             .forbidden,
-            "Permission denied: \(caller) lacks write of the services of the stack \(stack) with their labels. "
-                + "An administrator can give the stack a team's label with 'clusterctl stack configure \(stack) --label'"
+            "Permission denied: \(caller) lacks write permission on the services of the stack \(stack) with "
+                + "their labels. An administrator can give the stack a team's label with 'clusterctl stack configure "
+                + "\(stack) --label'"
         )
     }
 
@@ -50,7 +51,8 @@ extension AccessView {
         guard snapshot.contains(AccessToken.self, where: { $0.policy.rules.contains { $0.stack == name } }) else {
             return
         }
-        throw Refusal(.forbidden, "Permission denied: other users have rights to a stack \(name). Use another name")
+        throw Refusal(
+            .forbidden, "Permission denied: other users have permissions on a stack \(name). Use another name")
     }
 
     /// The owner of a new stack whose services get these labels from the caller.

@@ -35,7 +35,8 @@ extension Snapshot {
             guard isWaiting || isRunning else { continue }
             throw Refusal(
                 .invalid,
-                "release \(release.number) of \(release.stack) is restoring \(record.volume.name). Wait for its end")
+                "release \(release.number) of \(release.stack) is restoring \(record.volume.name). Wait until it has finished"
+            )
         }
     }
 }

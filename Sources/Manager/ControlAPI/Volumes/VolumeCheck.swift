@@ -106,7 +106,7 @@ struct VolumeCheck {
         else {
             return nil
         }
-        return "updates stop the old task first, because both would write to the folder \(folder). The label "
+        return "updates stop the old task first, because both would write to the directory \(folder). The label "
             + "\(VolumeLabel.allowsOverlap)=true lets both run"
     }
 
@@ -130,7 +130,7 @@ struct VolumeCheck {
             }
             return isEverywhere
                 ? nil
-                : "the volume \(volume) has driver options only on \(Self.list(hosts)). Other nodes create an empty folder"
+                : "the volume \(volume) has driver options only on \(Self.list(hosts)). Other nodes create an empty directory"
         }
         if spec.hasOneSlot {
             guard former == nil, snapshot.volumes(named: volume).isEmpty, !silentNodes.isEmpty else { return nil }

@@ -28,8 +28,9 @@ package struct VolumeOverview {
         summary.warning = snapshot.bindingAdvice(for: record) ?? warningOfLeftWrites(in: record)
         if record.volume.setAside == .diverged {
             summary.warning =
-                "the volume \(summary.name) on \(summary.node) was replaced by a copy, and may have writes that the copy lacked. "
-                + "Look at it, then run 'clusterctl volume rm --node \(summary.node) \(summary.name)'"
+                "the volume \(summary.name) on \(summary.node) was replaced by a copy, and may have writes that "
+                + "the copy lacked. Inspect it, then run 'clusterctl volume rm --node \(summary.node) "
+                + "\(summary.name)'"
         }
         if let copies = record.volume.lineage.flatMap({ snapshot.get(VolumeCopies.self, $0) }),
             copies.primaryID == record.nodeID
@@ -95,7 +96,7 @@ package struct VolumeOverview {
             return nil
         }
         if let problem = copies.primaryID.flatMap({ failover.activity(of: $0)?.problems[copies.id] }) {
-            return "is short of room: \(problem.prefix(400))"
+            return "is low on space: \(problem.prefix(400))"
         }
         guard !operations.contains(where: { $0.concerns(lineage: copies.id) }) else { return nil }
         if settings.failsOver, let id = copies.primaryID, let record = snapshot.volume(copies.volume.name, on: id) {
@@ -109,8 +110,8 @@ package struct VolumeOverview {
         }
         if standbys.count < settings.copies - 1, wall - copies.updatedAt > Allocator.retryDelay {
             return
-                "has \(standbys.count + 1) of \(settings.copies) copies. A further one needs an active node with btrfs-progs that "
-                + "fulfils the constraints of its services, and has no volume of that name"
+                "has \(standbys.count + 1) of \(settings.copies) copies. Another copy needs an active node with "
+                + "btrfs-progs that fulfils the constraints of its services, and has no volume of that name"
         }
         for standby in standbys where snapshot.isUp(standby.nodeID) {
             let host = snapshot.hostname(of: standby.nodeID)

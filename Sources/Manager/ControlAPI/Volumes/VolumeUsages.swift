@@ -51,8 +51,8 @@ struct VolumeUsages {
     }
 
     private func reasonToKeep(_ record: ClusterVolume) -> String? {
-        if record.volume.isFolder { return "it is a folder of the node" }
-        if record.volume.mounting != nil { return "its data is with its driver or share" }
+        if record.volume.isFolder { return "it is a directory of the node" }
+        if record.volume.mounting != nil { return "its data is stored by its driver or on a network share" }
         if record.awaitedBackup != nil { return "it waits to be restored" }
         if record.volume.setAside == .diverged { return "it may have writes that its copy lacked" }
         if snapshot.read(Node.self, record.nodeID, \.status.hasLeft) != false { return "its node has left the cluster" }

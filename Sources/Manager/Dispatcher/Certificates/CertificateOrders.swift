@@ -89,7 +89,7 @@ struct CertificateOrders: Sendable {
     private func record(_ order: SiteCertificate.Order, of host: RouteHost) async throws {
         let revision = try await change(host) { $0.order = order }
         guard order.answer != nil, try await !awaitProxies(revision) else { return }
-        throw ACMEError("no proxy runs that could answer the authority")
+        throw ACMEError("no proxy runs that could respond to the certificate authority's challenge")
     }
 
     private func note(_ error: ACMEError, of host: RouteHost, _ settings: ProxySettings) async throws {

@@ -18,7 +18,7 @@ package enum RenewalPolicy {
     package static func obstacle(to host: RouteHost, _ settings: ProxySettings) -> String? {
         guard host.isPublic else {
             return
-                "no authority issues certificates for such a name. Give the route a certificate, or the option tls=off"
+                "no certificate authority issues certificates for such a name. Give the route a certificate, or the option tls=off"
         }
         guard settings.acceptsTerms == true else {
             let terms =

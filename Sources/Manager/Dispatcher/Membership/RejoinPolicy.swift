@@ -71,7 +71,7 @@ package enum RejoinPolicy {
         if let expiry = node.lockedOutAt, expiry <= now { return nil }
         return switch node.status.state {
         case .down: nil
-        case .ready: "\(name) is connected, and renews its certificate by itself"
+        case .ready: "\(name) is connected, and renews its certificate automatically"
         case .unknown, .disconnected:
             "\(name) may still be connected. Try again when 'clusterctl node ls' shows it as down"
         }

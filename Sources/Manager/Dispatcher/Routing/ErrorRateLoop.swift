@@ -49,7 +49,7 @@ package struct ErrorRateLoop: Sendable {
                     current.specVersion == service.specVersion
                 else { return }
                 current.updateStatus?.errorRate =
-                    "the new tasks answered \(count.errors) of \(count.requests) requests with errors"
+                    "the new tasks responded to \(count.errors) of \(count.requests) requests with errors"
                 try transaction.put(current)
             }
         }

@@ -27,7 +27,7 @@ struct ForwardAuthRoutes {
                 table.routes[id]?.route.options.forwardAuth?.route = check.route.host
             } catch {
                 table.routes[id]?.route.options = RouteOptions()
-                table.routes[id]?.route.problem = "its forward-auth cannot be asked: \(error)"
+                table.routes[id]?.route.problem = "its forward-auth cannot be queried: \(error)"
             }
         }
     }

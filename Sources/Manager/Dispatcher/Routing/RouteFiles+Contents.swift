@@ -15,7 +15,7 @@ extension WebRoute {
             do {
                 let users = try RouteValue.users(try SavedText(bytes).lines.map(String.init))
                 options.login = .init(users: users, realm: host.isPattern ? "restricted" : host.text)
-            } catch { throw RouteMistake("the secret \(name) is no list of users: \(error)") }
+            } catch { throw RouteMistake("the secret \(name) is not a list of users: \(error)") }
         }
         options.errorPage = try Self.page(files.errorPage, view)
         options.maintenancePage = try Self.page(files.maintenancePage, view)

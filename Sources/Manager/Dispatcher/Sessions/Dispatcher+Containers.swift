@@ -12,7 +12,7 @@ extension Dispatcher {
         guard delivery.features.contains(.containerCalls) else {
             throw HTTPError(
                 .notImplemented,
-                "node \(name) runs an earlier version of clusterd, which other nodes cannot ask about its containers. "
+                "node \(name) runs an earlier version of clusterd, which other nodes cannot query for its containers. "
                     + "Upgrade clusterd on \(name), or run the command there")
         }
         return true

@@ -24,7 +24,7 @@ enum NodeMark: Equatable {
         case .ready: status.note(nil)
         case .leaderChanged: status.note(.leaderChanged)
         case .daemonSilent, .down(hostAnswers: true): status.note(.daemonSilent)
-        case .siteSilent: status.message = "its whole site does not answer"
+        case .siteSilent: status.message = "its whole site does not respond"
         case .majoritySilent: status.message = "the leader does not reach most nodes"
         // A node that never registered keeps its reason.
         case .down(hostAnswers: false): if status.reason != .joined { status.message = "heartbeat failure" }

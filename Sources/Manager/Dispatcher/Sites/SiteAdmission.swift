@@ -69,11 +69,11 @@ public struct SiteAdmission: Sendable {
     /// Why the joiner and the cluster cannot have tunnels.
     private func obstacle(for joiner: Joiner) -> String? {
         let advice = "Install wireguard-tools and the current clusterd there, and leave its site-port set"
-        if joiner.description.siteEnd == nil { return "it cannot have any. \(advice)" }
+        if joiner.description.siteEnd == nil { return "it does not support them. \(advice)" }
         if snapshot.count(Node.self) >= SiteMap.memberLimit {
             return "a cluster with several sites has at most \(SiteMap.memberLimit) nodes"
         }
         let lacking = snapshot.all(Node.self) { $0.description.siteEnd == nil && !$0.status.hasLeft }
-        return lacking.first.map { "the node \($0.description.hostname) cannot have any. \(advice)" }
+        return lacking.first.map { "the node \($0.description.hostname) does not support them. \(advice)" }
     }
 }

@@ -48,7 +48,7 @@ struct IDToken {
         let parts = texts.compactMap { Base64URL.bytes(String($0)) }
         guard texts.count == 3, parts.count == 3, let header = try? JSON.decode(JSONValue.self, from: parts[0]),
             let claims = try? JSON.decode(JSONValue.self, from: parts[1]), header["crit"] == nil
-        else { throw refusal("is no signed JSON Web Token") }
+        else { throw refusal("is not a signed JSON Web Token") }
         guard let algorithm = WebKey.Algorithm(rawValue: header["alg"]?.text ?? "") else {
             throw refusal(
                 "is signed with '\(OpenIDError.shown(header["alg"]?.text))'. Set the provider to one of "

@@ -80,7 +80,7 @@ package struct OpenIDClient: Sendable {
         code: String, state: String, secret: String, at endpoints: Endpoints, now: @Sendable () -> Timestamp
     ) async throws -> ProviderIdentity {
         guard state == derive("state", from: secret) else {
-            throw OpenIDError("this login was begun in another browser or tab. Log in again")
+            throw OpenIDError("this login was started in another browser or tab. Log in again")
         }
         let tokens = try await fetch(tokenRequest(code: code, secret: secret, endpoints))
         let keys = try await fetch(TransferRequest(address: endpoints.keys))
@@ -142,7 +142,7 @@ package struct OpenIDClient: Sendable {
             let reason = [answer?["error"], answer?["error_description"]].compactMap { $0?.text }.joined(
                 separator: ": ")
             throw OpenIDError(
-                "\(request.address) answers with status \(response.status)"
+                "\(request.address) responds with status \(response.status)"
                     + (answer == nil ? " and no JSON" : " (\(OpenIDError.shown(reason)))"))
         }
         return answer
@@ -150,7 +150,7 @@ package struct OpenIDClient: Sendable {
 
     private static func secure(_ text: String?) throws(OpenIDError) -> WebAddress {
         guard let address = text.flatMap({ WebAddress($0) }), address.scheme == "https" else {
-            throw OpenIDError("the provider's address '\(OpenIDError.shown(text))' is no HTTPS URL")
+            throw OpenIDError("the provider's address '\(OpenIDError.shown(text))' is not an HTTPS URL")
         }
         return address
     }

@@ -21,7 +21,7 @@ package struct ProviderIdentity: Sendable, Equatable {
         subject = claims["sub"]?.text ?? ""
         let given = claims["email"]?.text ?? ""
         guard Self.isEmail(given) else {
-            throw OpenIDError("the provider has sent no mail address. Allow the scope 'email' for this client")
+            throw OpenIDError("the provider has sent no email address. Allow the scope 'email' for this client")
         }
         email = given.lowercased()
         // Microsoft Entra has a claim of its own, and some providers send text.

@@ -79,7 +79,7 @@ struct AlertRoutes: Sendable {
 
     private func silence(_ request: AlertSilence.Request) async throws -> AlertSilence {
         guard (1...Limits.silenceSeconds).contains(request.seconds) else {
-            throw Refusal(.invalid, "a silence lasts from a second to a year")
+            throw Refusal(.invalid, "a silence lasts from one second to one year")
         }
         guard !request.match.isEmpty,
             max(request.match.utf8.count, request.comment?.utf8.count ?? 0) <= Limits.textBytes

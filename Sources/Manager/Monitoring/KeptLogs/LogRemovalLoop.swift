@@ -32,7 +32,7 @@ struct LogRemovalLoop: Sendable {
             let names = removal.nodeIDs.map(api.snapshot.hostname).sorted().joined(separator: ", ")
             throw HTTPError(
                 .conflict,
-                "the logs of \(stack) stay on \(names), which did not answer. Try again when these nodes are back")
+                "the logs of \(stack) stay on \(names), which did not respond. Try again when these nodes are back")
         }
         try await api.update { try $0.put(removal) }
         return removal.nodeIDs

@@ -86,6 +86,6 @@ struct LogSearcher: Sendable {
     private func warnings(of answers: [NodeSearch]) -> [String] {
         let rest = nodes.count - answers.count
         return answers.compactMap(\.warning)
-            + (rest > 0 ? ["\(rest) nodes were not searched: a search asks at most \(Self.nodeLimit)"] : [])
+            + (rest > 0 ? ["\(rest) nodes were not searched: a search queries at most \(Self.nodeLimit)"] : [])
     }
 }

@@ -32,19 +32,21 @@ final class NodeSearch: @unchecked Sendable {
         name = node.description.hostname
         clock = api.clock
         guard node.reaches(dispatchLevel: DispatchLevel.keptLogs) else {
-            warning = "\(name) was not searched: it runs an earlier version, which keeps no logs"
+            warning = "\(name) was not searched: it runs an earlier version, which stores no logs"
             return
         }
         guard let client = api.client(of: node, having: .containerCalls) else {
             warning =
-                "\(name) did not answer: it is \(node.status.state == .down ? "down" : "not connected to the leader at present")"
+                "\(name) did not respond: it is \(node.status.state == .down ? "down" : "not connected to the leader at the moment")"
             return
         }
         await attempt { [self] in
             let body = HTTPBody(try JSON.encode(search))
             let response = try await client.send(
                 HTTPRequest(.post, LogSearch.path, headers: ["Content-Type": "application/json"], body: body))
-            guard response.status == .ok else { throw HTTPError(.badGateway, "it answers \(response.status)") }
+            guard response.status == .ok else {
+                throw HTTPError(.badGateway, "it responds with status \(response.status)")
+            }
             self.body = response.body.makeAsyncIterator()
             try await readPart()
         }
@@ -56,7 +58,7 @@ final class NodeSearch: @unchecked Sendable {
     private func attempt(_ step: @escaping @Sendable () async throws -> Void) async {
         do { try await withTimeLimit(Limits.silence, on: clock, step) } catch {
             warning =
-                "\(name) did not answer\(reached == nil ? "" : " to the end"): \((error as? HTTPError)?.message ?? "\(error)")"
+                "\(name) did not respond\(reached == nil ? "" : " completely"): \((error as? HTTPError)?.message ?? "\(error)")"
             (lines, reached) = ([], nil)
             body = nil
         }
@@ -65,7 +67,7 @@ final class NodeSearch: @unchecked Sendable {
     private func readPart() async throws {
         while unread.isEmpty {
             guard splitter.rest.count < Limits.partBytes, let piece = try await body?.next() else {
-                throw HTTPError(.badGateway, "its answer is incomplete")
+                throw HTTPError(.badGateway, "its response is incomplete")
             }
             unread = splitter.feed(piece)
         }

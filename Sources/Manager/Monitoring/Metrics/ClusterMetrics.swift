@@ -70,7 +70,7 @@ struct ClusterMetrics {
             nodes.flag("node_up", "0 if a node is down.") { snapshot.isUp($0.id) },
             nodes.flag("node_drained", "1 if a node is drained, or its host shuts down.") { $0.isDrained },
             nodes.flag("node_problem", "1 if a node reports a problem of its host.") { $0.problem != nil },
-            nodes.gauge("node_cpus", "Processors of a node.") {
+            nodes.gauge("node_cpus", "CPUs of a node.") {
                 $0.description.resources.nanoCPUs.map { Double($0) / 1e9 }
             },
             nodes.gauge("node_memory_bytes", "Memory of a node.") {
@@ -101,7 +101,7 @@ struct ClusterMetrics {
         let rows = Rows(jobs, labels: Self.labels)
         let last = { (job: Service) in job.jobRuns?.first { $0.state == .complete || $0.state == .failed } }
         return [
-            rows.gauge("job_running_runs", "Runs of a job that are under way.") {
+            rows.gauge("job_running_runs", "Runs of a job that are in progress.") {
                 Double($0.jobRuns?.count { !$0.isOver } ?? 0)
             },
             rows.flag("job_last_run_failed", "1 if the last run that ended by itself has failed.") {
@@ -151,7 +151,9 @@ struct ClusterMetrics {
         return [
             rows.gauge("route_tasks", "Tasks that get the requests of a route.") { Double($0.tasks.count) },
             rows.flag("route_problem", "1 if 'clusterctl route ls' warns about a route.") { $0.problem != nil },
-            certificates.time("certificate_expiry", "End of the certificate of a route.") { $0.certificate?.expiresAt },
+            certificates.time("certificate_expiry", "Expiry time of the certificate of a route.") {
+                $0.certificate?.expiresAt
+            },
             certificates.flag("certificate_problem", "1 if a certificate cannot be ordered or renewed.") {
                 $0.certificate?.problem != nil
             },

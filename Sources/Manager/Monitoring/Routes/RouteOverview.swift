@@ -217,7 +217,7 @@ struct RouteOverview {
         let nodes = addresses
         return (wrong.isEmpty ? "\(host) has no address in DNS" : "\(host) points to \(Self.list(wrong))")
             + (nodes.isEmpty ? "" : ", and the proxies are at \(Self.list(nodes))")
-            + ". The authority says: \(failure.message). The next attempt is at \(next), or when the name is corrected"
+            + ". The certificate authority reports: \(failure.message). The next attempt is at \(next), or when the name is corrected"
     }
 
     // MARK: Proxies

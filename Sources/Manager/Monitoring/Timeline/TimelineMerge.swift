@@ -53,7 +53,7 @@ actor TimelineMerge {
         let isMerged = try await clock.poll(every: Limits.poll, within: Limits.firstExchange) {
             hasExchanged || others.isEmpty
         }
-        return isMerged ? nil : "No other manager has answered the leader yet, so entries may be missing."
+        return isMerged ? nil : "No other manager has responded to the leader yet, so entries may be missing."
     }
 
     /// Exchanges records with the managers that are due, and returns the time until the next one is.

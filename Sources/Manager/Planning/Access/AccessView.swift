@@ -103,7 +103,7 @@ package struct AccessView: Sendable {
         guard !allows(access, object) else { return }
         throw Refusal(
             .forbidden,
-            "Permission denied: \(caller) lacks \(access.rawValue) of \(Object.accessKind.rawValue) "
+            "Permission denied: \(caller) lacks \(access.rawValue) permission on \(Object.accessKind.rawValue) "
                 + "\(object.name ?? object.id) with its labels")
     }
 
@@ -125,7 +125,7 @@ package struct AccessView: Sendable {
         let advice = choices.isEmpty ? "" : "; it has access with \(choices.joined(separator: " or "))"
         throw Refusal(
             .forbidden,
-            "Permission denied: \(caller) lacks \(access.rawValue) of \(object)\(reason)\(advice)")
+            "Permission denied: \(caller) lacks \(access.rawValue) permission on \(object)\(reason)\(advice)")
     }
 
     /// Whether the caller has the access to the object.

@@ -81,7 +81,7 @@ package struct RecoveryPlanner {
         }
         if let last = own.last, last.phase == .failed, trial.now - last.updatedAt < Limits.retry {
             if last.damagedVolume != nil { return .underWay }
-            return .wait("\(last.error ?? ""). It is tried again in a minute")
+            return .wait("\(last.error ?? ""). It is retried in a minute")
         }
         let backups = group.records.compactMap { $0.awaitedBackup.flatMap { snapshot.get(VolumeBackup.self, $0) } }
         let rules = OperationRules(view: AccessView(whole: snapshot), now: trial.now)

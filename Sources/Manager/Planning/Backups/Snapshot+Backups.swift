@@ -106,7 +106,7 @@ extension Transaction {
     /// Records that the recovery of the cluster has left a volume as it has survived on its host.
     package mutating func noteKept(_ volume: NodeVolume, of hostname: String, hasBackup: Bool) throws {
         guard var configuration = snapshot.backupConfiguration, configuration.recoveredPlaces != nil else { return }
-        let note = hasBackup ? "'clusterctl backup restore \(volume.shortName)' goes back to the backup" : nil
+        let note = hasBackup ? "'clusterctl backup restore \(volume.shortName)' restores the backup" : nil
         configuration.note(RecoveredPlace(volume, of: hostname, .kept, note: note))
         try put(configuration)
     }

@@ -76,7 +76,7 @@ extension Service {
         // Docker's clients wait until a job's tasks are complete, unless an update is. These tasks may begin tomorrow or never.
         if spec.isJob, !spec.runsWhenDeployed, updateStatus == nil {
             service.updateStatus = UpdateStatus(
-                state: UpdateState.completed, message: "runs when it is due or asked for")
+                state: UpdateState.completed, message: "runs when it is due or requested")
         }
         return service
     }

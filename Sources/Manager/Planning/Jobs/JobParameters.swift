@@ -23,8 +23,8 @@ package struct JobParameters: Equatable {
         guard words.count <= Limits.names, names.allSatisfy(Self.isName), Set(names).count == names.count else {
             throw JobSchedule.Failure(
                 description:
-                    "the label \(Self.label) must be names of variables, such as NAME,DATE? with a question mark behind those that "
-                    + "may be left out, not '\(text.prefix(80))'")
+                    "the label \(Self.label) must be names of variables, such as NAME,DATE? with a question "
+                    + "mark after those that may be left out, not '\(text.prefix(80))'")
         }
         let pairs = zip(words, names)
         required = pairs.filter { $0 == $1 }.map(\.1).sorted()

@@ -53,7 +53,7 @@ package struct JobSchedule: Equatable {
         isByInterval = isOpen(fields[0]) || isOpen(fields[1])
         self.zone = zone
         guard next(after: Timestamp(seconds: 0)) != nil else {
-            throw Failure(description: "'\(given)' never comes")
+            throw Failure(description: "'\(given)' matches no date")
         }
     }
 
@@ -63,8 +63,8 @@ package struct JobSchedule: Equatable {
     ) throws(Failure) -> Set<Int> {
         let failure = Failure(
             description:
-                "'\(field)' is no \(what): \(range.lowerBound) to \(range.upperBound), a range as in 1-5, a step as in */15, "
-                + "or a list of them")
+                "'\(field)' is not a valid \(what): \(range.lowerBound) to \(range.upperBound), a range as in "
+                + "1-5, a step as in */15, or a list of them")
         func number(_ text: Substring) throws(Failure) -> Int {
             if let place = names.firstIndex(of: text.lowercased()) { return place + (range.lowerBound == 1 ? 1 : 0) }
             guard let value = Int(text), range.contains(value), text.utf8.first != UInt8(ascii: "+") else {

@@ -27,7 +27,7 @@ enum JobTimetable {
                     status.skippedAt = due
                     service.skip(
                         from: due, to: latest, times: others + 1,
-                        because: "run \(status.iteration.index) was still going on")
+                        because: "run \(status.iteration.index) was still running")
                 } else if let deadline = service.spec.startDeadline, draft.now - latest > deadline {
                     status.skippedAt = due
                     service.skip(

@@ -21,7 +21,7 @@ extension Service {
             for place in runs.indices where runs[place].state == .running && runs[place].cause != .request {
                 runs[place].state = .stopped
                 runs[place].endedAt = run.startedAt
-                runs[place].message = "run \(run.number) took its place"
+                runs[place].message = "run \(run.number) replaced it"
             }
         }
         runs.insert(run, at: 0)

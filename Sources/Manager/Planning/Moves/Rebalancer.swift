@@ -110,7 +110,7 @@ package enum Rebalancer {
             return nil
         }
         if new.status.state.isTerminal || new.desiredState > .running {
-            fail(&move, new.status.error ?? "the new task ended")
+            fail(&move, new.status.error ?? "the new task exited")
             if RestartPolicy.hasEnded(new) { move.isTargetAtFault = true }
             // Without the old task, the restart policy fills the slot.
             if isOldWanted { draft.desire(.remove, of: new) }
@@ -125,7 +125,7 @@ package enum Rebalancer {
         }
         // Bound to this node, it might wait for ever: another goes where there is room.
         if !isOldWanted, new.status.state < .assigned {
-            fail(&move, "the old task ended before the new one had a place")
+            fail(&move, "the old task exited before the new one was scheduled")
             draft.desire(.remove, of: new)
             return nil
         }

@@ -187,8 +187,8 @@ package struct RouteClaims {
             let name = view.shows(service) ? "the service \(service.name ?? "")" : "a service"
             throw Refusal(
                 .invalid,
-                "\(name) of another team publishes port \(port), and would get the requests for the proxy. Have it give up the port, "
-                    + "or move the proxy with 'clusterctl proxy update'")
+                "\(name) of another team publishes port \(port), and would get the requests for the proxy. "
+                    + "Have it release the port, or move the proxy with 'clusterctl proxy update'")
         }
     }
 }

@@ -82,8 +82,8 @@ package struct PlacementLabels: Equatable {
             guard !name.isEmpty, word == nil || word == "preferred" else {
                 throw Mistake(
                     description:
-                        "the label \(label) must be names of services, each with ':preferred' behind it if other nodes will do: "
-                        + "'db,cache:preferred', not '\(text.prefix(60))'")
+                        "the label \(label) must be names of services, each with ':preferred' after it if other "
+                        + "nodes are acceptable: 'db,cache:preferred', not '\(text.prefix(60))'")
             }
             companions.append(Companion(name: String(name), isPreference: word != nil))
         }

@@ -223,7 +223,7 @@ struct SchedulingPass {
             return explain(error.note, to: [task], &draft)
         }
         if let having = group.nodeIDs { nodes.formIntersection(having) }
-        let need = volumes == nil ? "have its folders and files" : "can mount its volumes"
+        let need = volumes == nil ? "have its directories and files" : "can mount its volumes"
         let allowed = nodes.sorted().compactMap { indices[$0].map { loads[$0] } }
         let placement = Scheduler.place(
             [PendingGroup(group.pending, count: 1)], on: allowed, seed: Self.seed(for: [task]))[0]

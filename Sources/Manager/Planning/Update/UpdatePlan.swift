@@ -50,12 +50,12 @@ package enum UpdateState {
 
     /// The message of an update that cannot start new tasks before the old ones stop.
     static let stopsFirst =
-        "update in progress, old tasks stop before new ones start because there is no room for both"
+        "update in progress, old tasks stop before new ones start because there is not enough capacity for both"
 
     /// The message of an update that waits for its canaries to be promoted. Docker's clients print it, and end.
     static func awaitsPromotion(_ name: String, canaries: Int, of total: Int) -> String {
-        "\(canaries) of \(total) tasks \(canaries == 1 ? "runs" : "run") the new version. Run 'clusterctl service promote \(name)' "
-            + "to update the others, or 'clusterctl service rollback \(name)' to take it back"
+        "\(canaries) of \(total) tasks \(canaries == 1 ? "runs" : "run") the new version. Run 'clusterctl "
+            + "service promote \(name)' to update the others, or 'clusterctl service rollback \(name)' to roll back"
     }
 
     package static func isUnderWay(_ state: String?) -> Bool { state == updating || state == rollbackStarted }

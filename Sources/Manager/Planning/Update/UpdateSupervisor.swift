@@ -296,7 +296,7 @@ struct UpdateSupervisor {
             var status = service.updateStatus
             status?.state = plan.isRollback ? UpdateState.rollbackPaused : UpdateState.paused
             status?.message = "\(plan.isRollback ? "rollback" : "update") paused \(reason)"
-            if let obstacle { status?.message? += ". The former version \(obstacle)" }
+            if let obstacle { status?.message? += ". The previous version \(obstacle)" }
             status?.errorRate = nil
             return setStatus(status, &draft)
         }
@@ -318,9 +318,9 @@ struct UpdateSupervisor {
 
     private func obstacle(toReturnTo spec: ServiceSpec, _ snapshot: Snapshot) -> String? {
         let missing = VersionHistory.missing(spec, in: snapshot)
-        guard missing.isEmpty else { return "needs what was removed: \(missing.joined(separator: ", "))" }
+        guard missing.isEmpty else { return "needs objects that were removed: \(missing.joined(separator: ", "))" }
         do { try RouteClaims.check(rollbackOf: service, to: spec, in: snapshot) } catch {
-            return "cannot return: \(error)"
+            return "cannot be restored: \(error)"
         }
         return nil
     }

@@ -90,7 +90,7 @@ enum OperationPlanner {
 
     private static func objection(to move: VolumeOperation, _ snapshot: Snapshot) -> String? {
         let group = VolumeGroup(of: move, snapshot)
-        guard group.names == move.volumes.map(\.name) else { return "its tasks have got further volumes meanwhile" }
+        guard group.names == move.volumes.map(\.name) else { return "its tasks got additional volumes meanwhile" }
         return group.obstacle
             ?? snapshot.get(Node.self, move.targetID).flatMap { group.objection(to: $0, PlacementContext(snapshot)) }
     }

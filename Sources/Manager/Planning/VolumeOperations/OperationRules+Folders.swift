@@ -7,7 +7,7 @@ extension OperationRules {
     /// A folder is a part of its node, so reading or writing its files takes the right that mounting it takes.
     package func checkRights(forFolders volumes: [NodeVolume]) throws(Refusal) {
         for volume in volumes where volume.isFolder {
-            try view.check(.admin, .service, with: volume.labels, for: "the folder \(volume.name) of a node")
+            try view.check(.admin, .service, with: volume.labels, for: "the directory \(volume.name) of a node")
         }
     }
 
@@ -43,7 +43,7 @@ extension OperationRules {
                 let user = view.shows(service) ? "the service \(service.name ?? "")" : "another service"
                 throw Refusal(
                     .invalid,
-                    "\(folder) overlaps the folder \(other.volume.name), in which \(user) keeps data on \(host)")
+                    "\(folder) overlaps the directory \(other.volume.name), in which \(user) keeps data on \(host)")
             }
         }
     }
@@ -56,8 +56,9 @@ extension OperationRules {
             guard folder.folderKind == .mountPoint || folder.size ?? 0 > FolderPath.largeSize else { continue }
             throw Refusal(
                 .invalid,
-                "the folder \(folder.name) is \(folder.folderKind == .mountPoint ? "a mount point" : "very large"), and moves "
-                    + "only when it is named. Run 'clusterctl volume move --node \(record.hostname) \(folder.name)' first"
+                "the directory \(folder.name) is "
+                    + "\(folder.folderKind == .mountPoint ? "a mount point" : "very large"), and moves only when it "
+                    + "is named. Run 'clusterctl volume move --node \(record.hostname) \(folder.name)' first"
             )
         }
         return move

@@ -51,7 +51,8 @@ package struct OperationRules {
         guard record.volume.mounting == nil else {
             throw Refusal(
                 .invalid,
-                "the data of the volume \(record.volume.name) is not on its node, but with its driver or share")
+                "the data of the volume \(record.volume.name) is not on its node, but stored by its driver or on a network share"
+            )
         }
         let group = try stoppable(record)
         let isAlone = request.options != nil && !snapshot.contains(Node.self) { $0.id != record.nodeID && $0.isActive }
@@ -116,7 +117,7 @@ package struct OperationRules {
         guard !view.all(Node.self).isEmpty else {
             throw Refusal(
                 .forbidden,
-                "Permission denied: \(view.caller) lacks read of node, which is needed to move a volume")
+                "Permission denied: \(view.caller) lacks read permission on node, which is needed to move a volume")
         }
         let context = PlacementContext(snapshot)
         let copies = group.records.compactMap { $0.volume.lineage.flatMap { snapshot.get(VolumeCopies.self, $0) } }
@@ -151,14 +152,14 @@ package struct OperationRules {
         }
         guard volume.owner == nil, !volume.isFolder else {
             throw Refusal(
-                .invalid, "an anonymous volume or a folder cannot be converted. Mount a named volume in its place")
+                .invalid, "an anonymous volume or a bind mount cannot be converted. Mount a named volume instead")
         }
         for service in group.services {
             for mount in service.spec.taskTemplate.containerSpec?.mounts ?? []
             where mount.volumeOptions?.driverConfig?.name == "local" && mount.source == volume.name {
                 throw Refusal(
                     .invalid,
-                    "\(service.name ?? "") asks for the driver local for \(mount.source ?? ""). Leave the driver out first"
+                    "\(service.name ?? "") specifies the driver local for \(mount.source ?? ""). Leave the driver out first"
                 )
             }
         }
@@ -281,7 +282,8 @@ package struct OperationRules {
 
     static func busy(_ name: String) -> Refusal {
         Refusal(
-            .invalid, "another operation on the volume \(name) has not ended. 'clusterctl volume ls --cluster' shows it"
+            .invalid,
+            "another operation on the volume \(name) has not finished. 'clusterctl volume ls --cluster' shows it"
         )
     }
 

@@ -95,7 +95,7 @@ package struct VolumeGroup {
     func obstacle(to records: [ClusterVolume], stopsGlobalTasks: Bool = true) -> String? {
         let names = records.map(\.volume.name)
         if let record = records.first(where: { $0.state != .present }) {
-            return "the volume \(record.volume.shortName) is not on \(record.hostname) at present"
+            return "the volume \(record.volume.shortName) is not on \(record.hostname) at the moment"
         }
         if let record = records.first(where: { $0.volume.containers?.isEmpty == false }) {
             let names = (record.volume.containers ?? []).joined(separator: ", ")

@@ -111,11 +111,12 @@ package struct DataChange {
         } else if place == nil || mount.volumeOptions?.subpath?.isEmpty == false || record.volume.folderKind == .file {
             obstacle = "only whole directories on the node's own disks are copied"
         } else if FolderPath.overlap(next, use.source) {
-            obstacle = "one of the folders contains the other"
+            obstacle = "one of the directories contains the other"
         } else if let elsewhere, !NodeVolume.isFolder(next) {
             obstacle = "\(next) exists on \(elsewhere.hostname)"
         } else if isBehind {
-            obstacle = "another task uses \(next) already, and \(use.slot) has gone on writing to the previous place"
+            obstacle =
+                "another task uses \(next) already, and \(use.slot) has continued to write to the previous location"
         } else {
             obstacle = nil
         }
@@ -135,7 +136,7 @@ package struct DataChange {
     private var former: String { record.volume.owner == nil ? use.source : record.volume.shortName }
 
     private var subject: String {
-        let kind = record.volume.isFolder ? "folder" : record.volume.owner == nil ? "volume" : "anonymous volume"
+        let kind = record.volume.isFolder ? "directory" : record.volume.owner == nil ? "volume" : "anonymous volume"
         return "\(use.slot) keeps the data of \(use.target) in the \(kind) \(former) on \(record.hostname)"
     }
 
@@ -143,9 +144,9 @@ package struct DataChange {
     package var refusal: String {
         let words = [former, next].map { $0.contains(byte: " ") ? "\"\($0)\"" : $0 }.joined(separator: " ")
         let copying =
-            obstacle.map { "The data cannot be taken along, because \($0)" }
-            ?? "To take the data along, run 'clusterctl volume replace --copy \(words)'"
-        return "\(subject), and would start without it in \(next). \(copying). To go on without it, run "
+            obstacle.map { "The data cannot be copied, because \($0)" }
+            ?? "To copy the data, run 'clusterctl volume replace --copy \(words)'"
+        return "\(subject), and would start without it in \(next). \(copying). To continue without it, run "
             + "'clusterctl volume replace --empty \(words)'. Then deploy again"
     }
 
@@ -158,7 +159,7 @@ package struct DataChange {
         }
         guard choice == nil || isShared else { return nil }
         let others =
-            ". All services that write there stop for the copy. Those that keep their mount go on using \(former)"
+            ". All services that write there stop for the copy. Those that keep their mount continue to use \(former)"
         return "\(subject). It is copied to \(next), and also stays where it is" + (isShared ? others : "")
     }
 }
@@ -220,7 +221,8 @@ extension OperationRules {
         let plain = { (name: String) in NodeVolume.isFolder(name) ? FolderPath.normalized(name) : name }
         let (former, next) = (plain(given.former), plain(given.next))
         guard (1...DataChange.Limits.nameBytes).contains(next.utf8.count), next != former else {
-            throw Refusal(.invalid, "the new place must be the name of another volume, or the path of another folder")
+            throw Refusal(
+                .invalid, "the new location must be the name of another volume, or the path of another directory")
         }
         let all = view.all(ClusterVolume.self)
         var named = all.compactMap { record in record.usedSource(named: former).map { (record, $0) } }
@@ -239,7 +241,7 @@ extension OperationRules {
         }
         guard !records.isEmpty else {
             throw Refusal(
-                .notFound, "no service keeps data in \(former.prefix(255)). 'clusterctl data' lists the places")
+                .notFound, "no service keeps data in \(former.prefix(255)). 'clusterctl data' lists the locations")
         }
         // An earlier decision for the other direction must not answer a later question.
         for var record in all {

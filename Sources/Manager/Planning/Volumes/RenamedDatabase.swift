@@ -131,14 +131,14 @@ struct RenamedDatabase {
         let name = record.volume.shortName
         guard let node = snapshot.get(Node.self, record.nodeID), snapshot.isUp(node.id) else {
             let backup = snapshot.backups(of: record).isEmpty ? "" : ", or run 'clusterctl backup restore \(name)'"
-            return "The node is down. To take the data along, bring it back\(backup)"
+            return "The node is down. To keep the data, bring it back\(backup)"
         }
         guard node.isActive else {
             return
-                "The node is paused or drained. To take the data along, run 'clusterctl node activate \(record.hostname)'"
+                "The node is paused or drained. To keep the data, run 'clusterctl node activate \(record.hostname)'"
         }
         guard !service.fits(on: node) else { return nil }
-        return "The service does not fit that node. To take the data along, run 'clusterctl volume move \(name) NODE'"
+        return "The service does not fit that node. To keep the data, run 'clusterctl volume move \(name) NODE'"
     }
 
     /// The message for the task of a global service that would start empty, while the data is on a node without such a task.
@@ -156,7 +156,7 @@ struct RenamedDatabase {
         if case .undecided(let records) = home, let other = records.first(where: { $0.nodeID != record.nodeID }) {
             reason =
                 reason
-                ?? "The service needs \(other.volume.shortName) on \(other.hostname). To take the data along, run "
+                ?? "The service needs \(other.volume.shortName) on \(other.hostname). To keep the data, run "
                 + "'clusterctl volume move \(name) \(other.hostname)'"
         }
         guard let reason, !isCache else { return nil }

@@ -62,7 +62,7 @@ struct VolumePlacement {
         if let note = snapshot.loadWait(for: group.tasks[0]) { return group.hold(note) }
         let survey = survey(for: group.tasks[0])
         if let (path, hostname) = survey?.awaited {
-            return group.hold(TaskNote("asking \(hostname) whether it has \(path)", .awaitsFolderReport))
+            return group.hold(TaskNote("checking whether \(hostname) has \(path)", .awaitsFolderReport))
         }
         if let note = RenamedDatabase.wait(ofGlobal: group.tasks[0], snapshot) { return group.hold(note) }
         guard group.tasks[0].nodeID == nil, let volumes = context.volumes(of: group.tasks[0]) else { return }

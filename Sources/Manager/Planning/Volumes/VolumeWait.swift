@@ -36,7 +36,7 @@ package enum VolumeWait {
             ?? records.first { !snapshot.backups(of: $0).isEmpty }.map {
                 "use a backup with 'clusterctl backup restore \($0.volume.shortName)'"
             }
-            ?? "give the data up with 'clusterctl volume release \(slot)'"
+            ?? "abandon the data with 'clusterctl volume release \(slot)'"
         let advise = { (cause: String, remedy: String) in
             TaskNote("\(begin): \(cause). \(remedy), or \(otherWay)", .volumeNeedsPerson)
         }
@@ -90,8 +90,9 @@ package enum VolumeWait {
     /// For a new task whose folder no node that is up has.
     static func text(for slot: String, folder: String, mayBeOn host: String) -> TaskNote {
         TaskNote(
-            "\(prefix)\(folder): \(host) is down, and may have that folder. Bring it back, or start with a new folder by "
-                + "'clusterctl volume bind --empty \(slot) NODE'", .volumeNeedsPerson)
+            "\(prefix)\(folder): \(host) is down, and may have that directory. "
+                + "Bring it back, or start with a new directory with 'clusterctl volume bind --empty \(slot) NODE'",
+            .volumeNeedsPerson)
     }
 
     /// For a task that shares a new volume with one that has no node yet.

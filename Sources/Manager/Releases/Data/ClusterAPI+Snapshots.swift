@@ -16,7 +16,7 @@ extension ClusterAPI {
             throw Refusal(.invalid, "\(record.hostname), which has the volume \(record.volume.name), is down")
         }
         // The connection of a host that has lost power stays open.
-        let late = Refusal(.invalid, "\(record.hostname) does not answer")
+        let late = Refusal(.invalid, "\(record.hostname) does not respond")
         return try await withTimeLimit(Self.snapshotTimeout, on: clock, orThrow: late) {
             try await client.callNode(method, target, json: json).decode([VolumeSnapshot].self)
         }

@@ -77,8 +77,9 @@ struct DataRollbackPlan {
         }
         let known = Set((undone.data?.places ?? []).map(\.name))
         warnings += present.records.filter { !known.contains($0.volume.name) }.map {
-            "\($0.title) is newer than the saved data, and stays as it is. A later release that mounts it finds its "
-                + "present files, unless you remove it with 'clusterctl volume rm --node \($0.hostname) \($0.volume.shortName)'"
+            "\($0.title) is newer than the saved data, and stays as it is. "
+                + "A later release that mounts it finds its current files, unless you remove it with 'clusterctl "
+                + "volume rm --node \($0.hostname) \($0.volume.shortName)'"
         }
     }
 
@@ -107,7 +108,7 @@ struct DataRollbackPlan {
                 .invalid,
                 "no data was saved before release \(number). Only a deployment that changes an image or runs a one-time service saves data. "
                     + (next.map {
-                        "With '--to \($0.number - 1)', the data returns to the moment before release \($0.number)"
+                        "With '--to \($0.number - 1)', the data is restored to its state before release \($0.number)"
                     } ?? backupAdvice(for: target, snapshot)))
         }
         throw Refusal(.invalid, "no release has changed \(target.stack) since release \(target.number)")

@@ -24,7 +24,7 @@ struct ImageCheck {
     /// Notes why the registry is not asked.
     mutating func skip(_ gap: NewerImages.Gap, _ reason: String) {
         row.gap = gap
-        row.problem = "its registry was not asked, because \(reason)"
+        row.problem = "its registry was not queried, because \(reason)"
     }
 
     /// Notes a registry's problem, and throws any other error.
@@ -54,7 +54,7 @@ struct ImageCheck {
             let newer = PinnedImage(name: image.name, digest: digest)
             guard let variants = try await answers.variants(of: newer, for: architectures, login) else {
                 throw RegistryQuestions.Problem(
-                    "the present build of its tag \(lackOfVariant)", concernsRegistry: false)
+                    "the current build of its tag \(lackOfVariant)", concernsRegistry: false)
             }
             guard !variants.allSatisfy(isRunning) else { return }
         }

@@ -130,7 +130,7 @@ struct ImageLook {
                 if let repeated {
                     row.update = nil
                     row.obstacle =
-                        "\(PinnedImage(repeated).name) was deployed before and taken back, so it is not tried again"
+                        "\(PinnedImage(repeated).name) was deployed before and rolled back, so it is not tried again"
                 }
                 try transaction.put(row)
             }

@@ -68,7 +68,7 @@ final class RegistryAnswers {
                 try await withTimeLimit(patience, on: clock) { [registries] in try await question(registries) })
         } catch let error where !(error is TagLists.StillReading) {
             try Task.checkCancellation()
-            let problem = error as? Problem ?? Problem("\(registry) does not answer", concernsRegistry: true)
+            let problem = error as? Problem ?? Problem("\(registry) does not respond", concernsRegistry: true)
             // A registry that fails at one long list may well answer for other repositories.
             if problem.concernsRegistry, topic != ["tags"] { silent[registry] = problem }
             result = .failure(problem)

@@ -49,7 +49,7 @@ struct ImageClaims {
         } else {
             try view.check(.admin, .image, with: nil)
             guard let stack = request.stack, Stack.isName(stack) else {
-                throw Refusal(.invalid, "that is no name of a stack")
+                throw Refusal(.invalid, "invalid stack name")
             }
             rows = repositories.map { ImageOwner(of: $0, stack: stack, at: api.now()) }
         }

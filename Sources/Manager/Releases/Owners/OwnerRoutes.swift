@@ -60,7 +60,7 @@ enum OwnerRoutes {
                     $0.tokenID == token.id || $0.author == token.holder
                 } == true
             }.map {
-                "the automatic updates of \($0) go on with the rights that \(token.holder) had. The next deployment takes them over"
+                "the automatic updates of \($0) continue with the permissions that \(token.holder) had. The next deployment takes them over"
             }
     }
 

@@ -88,7 +88,7 @@ struct PreviewCopier {
         let hostname = api.snapshot.hostname(of: nodeID)
         var cause = "it does not report them"
         do {
-            let silence = Refusal(.invalid, "it does not answer")
+            let silence = Refusal(.invalid, "it does not respond")
             guard let client = api.nodeClient?(nodeID, hostname) else { throw silence }
             _ = try await withTimeLimit(Limits.clone, on: clock, orThrow: silence) {
                 try await client.callNode(.post, CloneRequest.path, json: request)

@@ -31,7 +31,7 @@ enum BuilderRoutes {
             guard let node = snapshot.get(Node.self, id), node.status.state == .ready, node.hasBuilder,
                 node.spec.role != .manager || snapshot.hasSeveralArchitectures,
                 let client = api.nodeClient?(node.id, node.description.hostname)
-            else { throw Refusal(.notFound, "the node \(id.prefix(64)) is no worker that can build now") }
+            else { throw Refusal(.notFound, "the node \(id.prefix(64)) is not a worker that can build now") }
             let query = request.target.cut(byte: "?").after ?? ""
             var onward = HTTPRequest(.post, "/build?\(query)", headers: request.headers, body: request.body)
             // The worker trusts managers, and applies the request's `ReachLimit`.

@@ -15,7 +15,7 @@ enum GitRelayRoutes {
         leader.get("/cluster/stacks/{name}/commits/{id}", .admin(.cluster, .all)) { api, request in
             let (stack, commit) = (try stack(of: request), try request.capture("id"))
             guard commit.utf8.allSatisfy(\.isLowercaseHexDigit) else {
-                throw Refusal(.invalid, "that is no ID of a commit")
+                throw Refusal(.invalid, "invalid commit ID")
             }
             guard let body = await SourceRelay(api: api).file(commit, of: stack) else {
                 throw Refusal(.notFound, "no manager that is up has the commit \(commit.prefix(8))")
@@ -40,7 +40,7 @@ enum GitRelayRoutes {
 
     private static func stack(of request: HTTPRequest) throws -> String {
         let name = try request.capture("name")
-        guard Stack.isName(name) else { throw Refusal(.invalid, "that is no name of a stack") }
+        guard Stack.isName(name) else { throw Refusal(.invalid, "invalid stack name") }
         return name
     }
 

@@ -142,8 +142,8 @@ struct ReleaseFailure {
             }
             return isRolledBack && task.data?.guardsFirstStart != true
                 ? nil
-                : "\(name) goes on with its first start. Follow it with 'clusterctl service logs \(task.serviceName) --follow', "
-                    + "and deploy again when it is healthy."
+                : "\(name) continues its first start. Follow it with 'clusterctl service logs "
+                    + "\(task.serviceName) --follow', and deploy again when it is healthy."
         }.prefix(Limits.services).map(\.self)
     }
 

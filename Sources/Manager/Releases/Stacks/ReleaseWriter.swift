@@ -217,7 +217,7 @@ struct ReleaseWriter: Sendable {
         }
         if !isRollback, try snapshot.isEditingOverride(of: stack) {
             throw HTTPError(
-                HTTPStatus(412), "an edit of the stack \(stack) is being rolled out. Try again after its end")
+                HTTPStatus(412), "an edit of the stack \(stack) is being rolled out. Try again when it has finished")
         }
         // The variables of a removed stack go with its volumes, which may happen while its files are read again.
         let variables = snapshot.get(StackSettings.self, stack)?.variables ?? [:]
@@ -282,7 +282,9 @@ struct ReleaseWriter: Sendable {
         }
         for service in spec.stack.services { try view.check(.write, .service, with: service.spec.labels) }
         guard view.policy?.mayAllow(.read, .task) ?? true else {
-            throw Refusal(.forbidden, "Permission denied: \(view.caller) lacks read of task, which a release needs")
+            throw Refusal(
+                .forbidden,
+                "Permission denied: \(view.caller) lacks read permission on task, which is needed to deploy a stack")
         }
     }
 }

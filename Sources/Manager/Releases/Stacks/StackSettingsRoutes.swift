@@ -134,7 +134,7 @@ enum StackSettingsRoutes {
         {
             throw Refusal(
                 .invalid,
-                "the stack \(given.id) or its volumes exist, and are no preview of the branch \(preview.branch)")
+                "the stack \(given.id) or its volumes exist, and are not a preview of the branch \(preview.branch)")
         }
         try view.snapshot.refuseLeftData(of: former)
         try StackKeyRules.checkExistingKeys(of: .stack(given.id), in: view)
@@ -185,7 +185,7 @@ enum StackSettingsRoutes {
 
     private static func validate(_ settings: GitSettings) throws {
         if let domain = settings.domain, RouteHost("stack." + domain) == nil {
-            throw Refusal(.invalid, "'\(domain.prefix(80))' is no domain such as apps.example.com")
+            throw Refusal(.invalid, "'\(domain.prefix(80))' is not a domain such as apps.example.com")
         }
         for (language, image) in settings.baseImages {
             guard Language(rawValue: language) != nil else {
@@ -195,7 +195,7 @@ enum StackSettingsRoutes {
                 )
             }
             guard !image.isEmpty, image.utf8.allSatisfy({ $0.isAlphanumeric || "-._/:@".utf8.contains($0) }) else {
-                throw Refusal(.invalid, "'\(image.prefix(80))' is no name of an image")
+                throw Refusal(.invalid, "'\(image.prefix(80))' is not a valid image name")
             }
         }
     }

@@ -46,7 +46,8 @@ extension Snapshot {
         guard let release = underWay.first(where: { $0.stack == stack && $0.dataRollback?.phase == .replacing }) else {
             return
         }
-        throw Refusal(.invalid, "release \(release.number) is restoring the data of \(stack). Wait for its end")
+        throw Refusal(
+            .invalid, "release \(release.number) is restoring the data of \(stack). Wait until it has finished")
     }
 
     /// The failed rollback that has left a stack stopped with a part of its data restored. A user who starts the services has accepted

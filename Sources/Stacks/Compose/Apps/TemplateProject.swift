@@ -122,7 +122,7 @@ package struct TemplateProject {
             // A comma or a variable would add routes of the template's own choice.
             guard RouteHost(host) != nil, UInt16(port) != nil, !path.utf8.contains(where: ",$: ".utf8.contains) else {
                 throw ComposeError(
-                    "'\("\(host)\(path):\(port)".prefix(200))' is no host name with a path and a port. Give a domain without https://",
+                    "'\("\(host)\(path):\(port)".prefix(200))' is not a host name with a path and a port. Give a domain without https://",
                     at: nil)
             }
             // Where a template gives one address to several ports, the first one gets it.

@@ -45,7 +45,7 @@ struct TemplateSettings {
             guard let path = mount["filePath"]?.text, let content = mount["content"]?.text else { continue }
             let names = path.split(byte: "/").filter { $0 != "." }
             guard !names.isEmpty, !names.contains(".."), !path.utf8.contains(0) else {
-                throw Self.error("the filePath '\(path.prefix(80))' names no file in the template's folder")
+                throw Self.error("the filePath '\(path.prefix(80))' names no file in the template's directory")
             }
             files.append((names.joined(separator: "/"), content))
         }

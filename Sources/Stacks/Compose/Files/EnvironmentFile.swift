@@ -96,8 +96,8 @@ struct EnvironmentFile {
             for name in interpolation.missing {
                 notices.append(
                     Notice(
-                        "the variable \(name) has no value, so that '$\(name)' vanishes. Put the value in single quotes to "
-                            + "keep it as it is", at: place))
+                        "the variable \(name) has no value, so '$\(name)' becomes empty. "
+                            + "Put the value in single quotes to keep it as it is", at: place))
             }
             return value
         } catch {

@@ -15,7 +15,8 @@ extension ProjectLoader {
         let listed = (variable("COMPOSE_FILE") ?? "").split(separator: separator).map(String.init)
         guard listed.isEmpty else { return listed }
         guard let file = try first(of: Self.fileNames) else {
-            throw ComposeError("there is no compose.yaml in this folder. Use --compose-file to name the file", at: nil)
+            throw ComposeError(
+                "there is no compose.yaml in this directory. Use --compose-file to name the file", at: nil)
         }
         guard let override = try first(of: Self.overrideNames) else { return [file] }
         return [file, override]

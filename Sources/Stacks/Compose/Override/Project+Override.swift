@@ -120,7 +120,7 @@ extension Project {
             !override.replacements.keys.contains(where: { settings["services"]?[$0]?["build"] != nil })
         else { return }
         override.edit("")
-        notices.append(Notice("the exported files take the place of the override", at: nil))
+        notices.append(Notice("the exported files replace the override", at: nil))
     }
 
     /// The entry of a service without what no longer applies; nil if nothing does.
@@ -146,7 +146,7 @@ extension Project {
                 override.commentOut(line: image.place.line)
                 notices.append(
                     Notice(
-                        "the image \(text.prefix(200)) no longer applies, because the source has brought another",
+                        "the image \(text.prefix(200)) no longer applies, because the source now has another image",
                         subject: "service \(name)", at: image.place))
             }
         }

@@ -84,7 +84,7 @@ struct SettingReader {
         do {
             let result = try interpolation.expand(text)
             for name in interpolation.missing {
-                notices.append(Notice("the variable \(name) has no value, so that nothing stands for it", at: place))
+                notices.append(Notice("the variable \(name) has no value, so it becomes empty", at: place))
             }
             return result
         } catch {

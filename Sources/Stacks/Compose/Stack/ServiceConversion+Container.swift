@@ -87,7 +87,7 @@ extension ServiceConversion {
             var target = String(address ?? "")
             if target.hasPrefix(bytes: "["), target.hasSuffix("]") { target = String(target.dropFirst().dropLast()) }
             guard target == "host-gateway" || IPv4Address(target) != nil || IPv6Address(target) != nil else {
-                note("'\(target)' is no address that all nodes know", "extra_hosts", at: entry.place)
+                note("'\(target)' is not an address that all nodes know", "extra_hosts", at: entry.place)
                 continue
             }
             hosts.append("\(target) \(name)")

@@ -109,7 +109,7 @@ extension ServiceConversion {
             placement.platforms = [.init(architecture: parts.count > 1 ? parts[1] : "", os: parts.first ?? "")]
             // 64-bit ARM has no other.
             if parts.count > 2, parts[1...] != ["arm64", "v8"] {
-                note("nodes do not tell their variant, '\(parts[2])'", "platform", at: platform.place)
+                note("nodes do not report their variant, '\(parts[2])'", "platform", at: platform.place)
             }
         }
         return placement == Placement() ? nil : placement

@@ -162,7 +162,7 @@ extension Stack {
             guard later.count < waiting.count else {
                 let names = later.map(\.key).joined(separator: ", ")
                 throw ComposeError(
-                    "services depend on each other in a circle: \(names)",
+                    "services depend on each other in a cycle: \(names)",
                     at: settings["services"]?.fields?[later[0].key]?["depends_on"]?.place)
             }
             waiting = later
@@ -213,7 +213,7 @@ extension Stack {
         if let driver = taker.text("driver"), !["overlay", "bridge", "default"].contains(driver) {
             notices.append(
                 Notice(
-                    "the driver \(driver) connects containers of one node only. An overlay network takes its place",
+                    "the driver \(driver) connects containers of one node only. An overlay network is used instead",
                     subject: "network \(key)", key: "driver", divertsData: true, at: setting?["driver"]?.place ?? place)
             )
         }

@@ -28,7 +28,7 @@ package struct ProjectBundle {
             throw Failure("a bundle must be a JSON object of paths and their content in Base64")
         }
         guard PushedProject.composeFiles.contains(where: decoded.keys.contains) else {
-            throw Failure("the project has no compose.yaml and no docker-compose.yml at its top")
+            throw Failure("the project has no compose.yaml and no docker-compose.yml in its root directory")
         }
         files = decoded.mapValues(\.bytes)
     }

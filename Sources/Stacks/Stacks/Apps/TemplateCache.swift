@@ -24,7 +24,7 @@ final class TemplateCache: Sendable {
         routes.node.get("/cluster/templates/{id}/logo", rights) { request in
             let id = try request.capture("id")
             guard let logo = try await self.read(request, host, { $0.logo(of: id) }) else {
-                throw HTTPError(.notFound, "the template has no picture")
+                throw HTTPError(.notFound, "the template has no logo")
             }
             return try .json(logo)
         }

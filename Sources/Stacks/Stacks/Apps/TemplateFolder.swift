@@ -46,7 +46,7 @@ package struct TemplateFolder: Sendable {
     package init(at path: String, isBuiltIn: Bool = false) throws {
         self.isBuiltIn = isBuiltIn
         guard let folder = Files.resolved(path), Files.isDirectory(folder) else {
-            throw Failure("the templates at \(path) are neither a folder nor a git address")
+            throw Failure("the templates at \(path) are neither a directory nor a git URL")
         }
         root = Files.isDirectory(folder + "/blueprints") ? folder + "/blueprints" : folder
     }
@@ -130,7 +130,7 @@ package struct TemplateFolder: Sendable {
 
     private func read(_ name: String, of id: String, limit: Int) throws -> [UInt8] {
         guard let path = Files.resolved("\(root)/\(id)/\(name)"), Files.isWithin(path, "\(root)/\(id)") else {
-            throw Failure("it is not in the template's folder")
+            throw Failure("it is not in the template's directory")
         }
         return try Files.read(path, limit: limit)
     }

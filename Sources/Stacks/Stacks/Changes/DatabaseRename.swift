@@ -38,9 +38,9 @@ struct DatabaseRename {
         let words = names.joined(separator: " ")
         let move = otherNode.map { "'clusterctl volume move \(names[0]) \($0)' and " } ?? ""
         return Failure(
-            "\(new) would start \(older.isEmpty ? "empty" : "on older files") in \(next), while the data of \(old) is in \(previous). "
-                + "To take the data along, run \(move)'clusterctl volume replace --copy \(words)'. To go on without it, run "
-                + "'clusterctl volume replace --empty \(words)'",
+            "\(new) would start \(older.isEmpty ? "empty" : "on older files") in \(next), while the data of "
+                + "\(old) is in \(previous). To copy the data, run \(move)'clusterctl volume replace --copy "
+                + "\(words)'. To continue without it, run 'clusterctl volume replace --empty \(words)'",
             hint: "Then run the command again. Nothing was changed in the cluster.")
     }
 

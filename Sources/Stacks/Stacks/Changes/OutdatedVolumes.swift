@@ -57,7 +57,7 @@ extension Omission {
     /// For a writable directory of the project whose volume has another version of its files.
     package static func changedFiles(at path: String, volume: String) -> Omission {
         Omission(
-            "changes of \(path) do not arrive in the volume \(volume)",
+            "changes of \(path) are not copied to the volume \(volume)",
             remedy: updateAdvice(for: path)
                 + ". Files that tasks have written stay. If no service writes there, add :ro")
     }

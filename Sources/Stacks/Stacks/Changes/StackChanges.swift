@@ -63,7 +63,7 @@ package struct StackChanges {
         package var handoverText: String {
             let ports = (existing?.spec.endpointSpec?.ports ?? []).filter(frees)
             let numbers = ports.compactMap(\.publishedPort).map { "\($0)" }.joined(separator: ", ")
-            return "service \(spec.name ?? "") gives up \(ports.count == 1 ? "port" : "ports") \(numbers)"
+            return "service \(spec.name ?? "") releases \(ports.count == 1 ? "port" : "ports") \(numbers)"
         }
     }
 

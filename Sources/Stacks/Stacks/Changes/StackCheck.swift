@@ -103,8 +103,9 @@ package struct StackCheck {
                 let shared = new.spec.writtenPlaces.filter(old.spec.writtenPlaces.contains)
                 guard let place = shared.first(where: { isSameImage || !NodeVolume.isFolder($0) }) else { continue }
                 throw Failure(
-                    "the new service \(new.spec.name ?? "") and \(old.name ?? ""), which is no longer in the files, would both write to "
-                        + "the \(NodeVolume.isFolder(place) ? "folder" : "volume") \(place)",
+                    "the new service \(new.spec.name ?? "") and \(old.name ?? ""), which is no longer in the "
+                        + "files, would both write to "
+                        + "the \(NodeVolume.isFolder(place) ? "directory" : "volume") \(place)",
                     hint: "If the service was renamed, use --prune. Nothing was changed in the cluster.")
             }
         }

@@ -153,7 +153,8 @@ package final class GitHost: Sendable {
         try busy.withLock { busy in
             guard busy.values.reduce(0, +) < Limits.deployments else {
                 throw HTTPError(
-                    .serviceUnavailable, "this manager works on \(Limits.deployments) pushes already. Try again later")
+                    .serviceUnavailable,
+                    "this manager is processing \(Limits.deployments) pushes already. Try again later")
             }
             busy[stack, default: 0] += 1
         }
@@ -255,7 +256,7 @@ package final class GitHost: Sendable {
     }
 
     private static let overtaken = HTTPError(
-        .conflict, "a later push takes over. This release goes on until that one replaces it")
+        .conflict, "a later push takes over. This release continues until that one replaces it")
 
     /// Git 2.39 aborts a checkout with the list of shallow commits that it gives to hooks. A checkout needs no history.
     private static let hook = """

@@ -53,7 +53,7 @@ struct GitHostAPI: Sendable {
         for page in 1...Limits.pages {
             let answer = try await call("\(path)&per_page=\(Limits.pageSize)&limit=\(Limits.pageSize)&page=\(page)")
             guard let entries = (try? JSON.decode(JSONValue.self, from: answer))?.array else {
-                throw Failure("\(base) has not answered with a list of pull requests")
+                throw Failure("\(base) has not responded with a list of pull requests")
             }
             pulls.merge(entries.compactMap(branch)) { first, _ in first }
             if entries.count < Limits.pageSize { return pulls }
@@ -107,7 +107,7 @@ struct GitHostAPI: Sendable {
     }
 
     private func call(_ path: String, body: [UInt8]? = nil) async throws -> [UInt8] {
-        guard let address = WebAddress("\(base)/\(path)") else { throw Failure("\(base) is no URL") }
+        guard let address = WebAddress("\(base)/\(path)") else { throw Failure("\(base) is not a URL") }
         let response = try await client.send(to: address, token: token, body: body)
         guard response.isSuccess else {
             guard response.address.authority == address.authority else {
@@ -116,7 +116,7 @@ struct GitHostAPI: Sendable {
                 )
             }
             let advice = [401, 403, 404].contains(response.status) ? ". Give a token for it with --api-token-file" : ""
-            throw Failure("\(base) answers with status \(response.status)\(advice)")
+            throw Failure("\(base) responds with status \(response.status)\(advice)")
         }
         return response.body
     }

@@ -34,7 +34,7 @@ final class GitHostClient: Sendable {
     /// - Throws: `Unavailable`, or `Failure` for a redirect that cannot be followed.
     func send(to address: WebAddress, token: String?, body: [UInt8]?) async throws -> TransferResponse {
         let (key, now) = ([address.authority, token ?? ""], clock.monotonic)
-        let limited = Unavailable(description: "\(address.authority) limits the requests, and has asked for a pause")
+        let limited = Unavailable(description: "\(address.authority) is rate limiting the requests")
         pauses.withLock { $0 = $0.filter { now < $0.value } }
         guard pauses.withLock({ $0[key] == nil }) else { throw limited }
         let response = try await follow(address, token: token, body: body)
@@ -43,7 +43,7 @@ final class GitHostClient: Sendable {
             throw limited
         }
         guard response.status < 500, response.status != 408 else {
-            throw Unavailable(description: "\(address.authority) answers with status \(response.status)")
+            throw Unavailable(description: "\(address.authority) responds with status \(response.status)")
         }
         return response
     }

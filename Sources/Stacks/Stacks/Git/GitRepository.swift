@@ -113,7 +113,7 @@ struct GitRepository: Sendable {
     /// Fetches the commit of a ref from another repository, and returns its ID.
     func fetch(_ ref: String, from remote: GitRemote) async throws -> String {
         try await git.reaching(remote.url, with: remote.variables).fetchOneCommit("+\(ref):refs/upstream")
-        guard let commit = await git.commit("refs/upstream") else { throw Failure("\(ref) is no commit") }
+        guard let commit = await git.commit("refs/upstream") else { throw Failure("\(ref) is not a commit") }
         return commit
     }
 }

@@ -40,12 +40,12 @@ package struct SourceFiles: Sendable {
 
     /// Stores a file once it has arrived whole.
     func store(_ body: HTTPBody, as name: String, loop: EventLoop) async throws {
-        guard Self.isName(name) else { throw HTTPError(.badRequest, "that is no name of a source") }
+        guard Self.isName(name) else { throw HTTPError(.badRequest, "invalid source name") }
         try Files.createDurableDirectories(folder, mode: 0o700)
         guard GitRepository.isCommit(name) else {
             let bytes = try await body.collect(upTo: StackSource.limit + RecordCipher.overhead)
             guard Digest.hex(Digest.sha256(bytes)) == name else {
-                throw HTTPError(.badRequest, "the source has arrived damaged")
+                throw HTTPError(.badRequest, "the source arrived corrupted")
             }
             return try await runOnThread(named: "sources") {
                 try Files.replace("\(folder)/\(name)", with: bytes, mode: 0o600)

@@ -43,7 +43,7 @@ package struct ReleasePlan: Codable, Sendable {
             return
         } catch let error as ComposeError {
             let advice =
-                ", because a pasted text has no folder. Use variables or external secrets, or deploy with 'clusterctl stack deploy'"
+                ", because a pasted text has no project directory. Use variables or external secrets, or deploy with 'clusterctl stack deploy'"
             errors = [PlanMessage(error.message + (error.missing == .file ? advice : ""), at: error.place)]
             return
         }
@@ -55,7 +55,7 @@ package struct ReleasePlan: Codable, Sendable {
         spec = continuation.release
         hazards = continuation.hazards
         warnings += continuation.notes.map { PlanMessage($0) }
-        warnings += continuation.setBack.map { PlanMessage("a change by hand is set back: \($0)") }
+        warnings += continuation.setBack.map { PlanMessage("a manual change is set back: \($0)") }
         let compare = { [spec] in try StackChanges(spec.stackToWrite, from: $0).sparing(spec.spared) }
         guard let changes = try await plan(spec, engine, changes: compare) else { return }
         spec.stack.omissions += await OutdatedVolumes.omissions(of: spec.stack, engine)
@@ -93,7 +93,7 @@ package struct ReleasePlan: Codable, Sendable {
                 throw ComposeError(
                     "a text cannot send the file \(volume.path). Deploy with 'clusterctl stack deploy'", at: nil)
             }
-            warnings.append(PlanMessage("\(volume.path) becomes the volume \(volume.name), which begins empty"))
+            warnings.append(PlanMessage("\(volume.path) becomes the volume \(volume.name), which starts empty"))
         }
         return try places.placedStack()
     }

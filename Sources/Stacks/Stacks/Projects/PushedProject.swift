@@ -36,7 +36,7 @@ package struct PushedProject {
         let (name, host) = (settings.stack.id, settings.cluster.host(of: settings.stack.id))
         let tree = ProjectTree(checkout: checkout, path: checkout.root + (settings.stack.folder.map { "/" + $0 } ?? ""))
         guard checkout.contains(tree.path), Files.isDirectory(tree.path) else {
-            throw Failure("the commit has no folder \(settings.stack.folder ?? "")")
+            throw Failure("the commit has no directory \(settings.stack.folder ?? "")")
         }
         var sources = ProjectSources(folder: tree.path, variable: { variables[$0]?.value }, read: checkout.read)
         sources.origins = origins
@@ -155,7 +155,7 @@ package struct PushedProject {
                 continue
             }
             throw ComposeError(
-                "service \(service.key): the additional context \(name) must be an image, a service or a folder in \(checkout.title)",
+                "service \(service.key): the additional context \(name) must be an image, a service or a directory in \(checkout.title)",
                 at: service.place)
         }
         if buildsFromAddresses, GitAddress(build.context)?.scheme == "https" { return }

@@ -73,7 +73,7 @@ package struct OneTimeServices {
         for (name, digest) in builds.sorted(by: { $0.key < $1.key })
         where spared.contains(name) || wasRolledBack(name, in: basis) && deployed.contains(digest) {
             throw Failure(
-                "the newer build would run a definition of \(name) that has failed or was taken back. "
+                "the newer build would run a definition of \(name) that has failed or was rolled back. "
                     + "\(basis.release.pullAdvice) to run it")
         }
     }
@@ -191,7 +191,7 @@ extension EngineClient {
         let withheld = basis.map(rule.withheld) ?? []
         if let basis, let name = chosen.intersection(withheld).min() {
             throw Failure(
-                "\(name) has the definition of a release that has failed or was taken back, so a restart does not run it",
+                "\(name) has the definition of a release that has failed or was rolled back, so a restart does not run it",
                 hint: "\(basis.release.redeployAdvice) to run it.")
         }
         var restarted = named.isEmpty ? all : chosen

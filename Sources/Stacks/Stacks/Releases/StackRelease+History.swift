@@ -29,7 +29,7 @@ extension [StackRelease] {
     package var halfDeployedNote: String? {
         guard let release = unfinished.first(where: { $0.state == .failed }) else { return nil }
         let rollback =
-            lastComplete.map { ". To take it back, run 'clusterctl stack rollback \(release.stack) --to \($0.number)'" }
+            lastComplete.map { ". To roll back, run 'clusterctl stack rollback \(release.stack) --to \($0.number)'" }
             ?? ""
         return
             "\(release.stack) is half deployed, because release \(release.number) has failed. This step starts from what "
@@ -51,7 +51,7 @@ extension [StackRelease] {
         guard let newest = last, newest.dataRollback == nil else { return "Wait for it." }
         return rollbackTarget == nil
             ? "Wait for it, deploy a correction, or run 'clusterctl stack rm \(newest.stack)', which keeps the volumes."
-            : "Wait for it, or take it back with 'clusterctl stack rollback \(newest.stack)'."
+            : "Wait for it, or roll back with 'clusterctl stack rollback \(newest.stack)'."
     }
 
     /// Whether the newest build of an image was taken back by a rollback. Its name still stands for that build.

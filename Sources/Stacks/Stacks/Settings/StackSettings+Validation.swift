@@ -16,12 +16,12 @@ extension StackSettings {
     /// - Throws: `Failure` that names the wrong setting.
     package func validate() throws(Failure) {
         guard Stack.isName(id), preview.map({ Stack.isName($0.parent) }) ?? true else {
-            throw Failure("that is no name of a stack")
+            throw Failure("invalid stack name")
         }
         for (name, variable) in [variables, previewVariables].joined() {
             guard Self.isVariableName(name) else {
                 throw Failure(
-                    "the name of a variable has letters, digits and '_', and no digit at first, not '\(name.prefix(80))'"
+                    "the name of a variable has letters, digits and '_', and does not begin with a digit, not '\(name.prefix(80))'"
                 )
             }
             guard variable.value.utf8.count <= Limits.valueBytes, !variable.value.utf8.contains(0),
@@ -33,7 +33,7 @@ extension StackSettings {
             }
         }
         if let wrong = [branch, preview?.branch].compactMap(\.self).first(where: { !Self.isBranch($0) }) {
-            throw Failure("'\(wrong.prefix(80))' is no name of a branch")
+            throw Failure("'\(wrong.prefix(80))' is not a valid branch name")
         }
         guard [previewSeconds, upstream?.intervalSeconds].allSatisfy({ $0.map(Limits.seconds.contains) ?? true }) else {
             throw Failure("times must be from 5 seconds to a year")
@@ -47,7 +47,7 @@ extension StackSettings {
         }
         let names = folder?.split(byte: "/", omittingEmptySubsequences: false) ?? []
         guard names.allSatisfy({ !["", ".", ".."].contains($0) && $0.utf8.allSatisfy { $0 >= 32 } }) else {
-            throw Failure("the folder must be a path in the repository, such as apps/web")
+            throw Failure("the directory must be a path in the repository, such as apps/web")
         }
         guard imageWebhookSecret.map({ (20...200).contains($0.utf8.count) }) ?? true else {
             throw Failure("the secret of a webhook must have 20 to 200 characters")
@@ -67,7 +67,7 @@ extension StackSettings {
         if let name = (options.shared + [options.auth].compactMap(\.self)).first(where: {
             !isVariableName($0) && !ObjectName.isValid($0)
         }) {
-            throw Failure("'\(name.prefix(80))' is no name of a variable or a secret")
+            throw Failure("'\(name.prefix(80))' is not a valid variable or secret name")
         }
         if let time = options.sleep, ServiceSleep.time(time) == nil {
             throw Failure("previews can sleep after \(ServiceSleep.timeRange), not '\(time.prefix(60))'")

@@ -14,7 +14,7 @@ extension EngineClient {
             try await clock.pause(for: .milliseconds(20))
         }
         throw Failure(
-            "the leader has not heard of the image \(id.shortened)",
+            "the leader does not know the image \(id.shortened)",
             hint: "Check that all nodes run with share-images = on.")
     }
 }

@@ -120,7 +120,7 @@ package struct Convergence: Equatable {
                 && service.spec.labels?["martlet.update.max-errors"] == nil
         }
         errorWarning = failing?.status.containerStatus?.answer.map {
-            "\(service.name ?? "") answers with status \($0). It runs, because the former version answered with an error too"
+            "\(service.name ?? "") responds with status \($0). It runs, because the previous version responded with an error too"
         }
         longestFailedRun = tasks.filter { $0.status.state == .failed && !former.contains($0.id) }
             .map { $0.status.timestamp - $0.createdAt }.max()

@@ -51,7 +51,7 @@ package enum ConvergenceFailure {
         let shown = report.nodes.prefix(10)
         let lines = shown.map { "\n  " + Terminal.harmless("\($0.node): \($0.reasons.joined(separator: "; "))") }
         let rest = report.nodes.count - shown.count
-        return "\nNo node takes its tasks:" + lines.joined() + (rest > 0 ? "\n  and \(rest) more" : "")
+        return "\nNo node can run its tasks:" + lines.joined() + (rest > 0 ? "\n  and \(rest) more" : "")
     }
 
     /// Tasks of earlier settings that are to run on.
@@ -95,11 +95,11 @@ package enum ConvergenceFailure {
     {
         let name = service.name ?? service.id
         if convergence.keepsExiting, service.spec.stack != nil {
-            return "If the command is meant to end, set 'restart: \"no\"' in the Compose file, "
+            return "If the command is meant to exit, set 'restart: \"no\"' in the Compose file, "
                 + "or 'condition: none' if it has a restart_policy."
         }
         if convergence.keepsExiting {
-            return "If the command is meant to end, run it with '--restart-condition none'."
+            return "If the command is meant to exit, run it with '--restart-condition none'."
         }
         if !isRollback, service.previousSpec != nil, service.updateStatus?.state != "rollback_completed" {
             let command = stack.map { "stack rollback \($0)" } ?? "service rollback \(name)"

@@ -55,7 +55,7 @@ extension Service {
             return nil
         }
         let name = name ?? id
-        if let schedule = spec.labels?["martlet.schedule"] { return "\(name) runs when its schedule says: \(schedule)" }
+        if let schedule = spec.labels?["martlet.schedule"] { return "\(name) runs on the schedule: \(schedule)" }
         guard spec.labels?["martlet.job.parameters"] != nil else { return nil }
         return "\(name) waits for 'clusterctl job run \(name)'"
     }

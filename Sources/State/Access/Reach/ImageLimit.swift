@@ -75,7 +75,7 @@ public struct ImageLimit: Sendable {
         if (1..<Self.shortestID).contains(digits.utf8.count), digits.utf8.allSatisfy(\.isLowercaseHexDigit) {
             throw HTTPError(
                 .forbidden,
-                "Permission denied: the image \(name) may mean any ID that begins so. Write its tag, or \(Self.shortestID) digits of its ID"
+                "Permission denied: the image \(name) may mean any ID with that prefix. Write its tag, or \(Self.shortestID) digits of its ID"
             )
         }
         guard !allowsUse(of: name) else { return }

@@ -221,7 +221,7 @@ public enum BackupTag {
 public struct StoredSnapshot: Codable, Sendable, Equatable {
     /// What a user can do about a snapshot with `BackupTag.unreadable`.
     public static let adviceOnUnreadable =
-        "If that stays so, delete the file whose name begins with this ID from the directory 'snapshots' there"
+        "If the error persists, delete the file whose name begins with this ID from the directory 'snapshots' there"
 
     public var id: String
     public var time: Timestamp

@@ -31,8 +31,8 @@ package struct DatabaseVersion {
         guard isCertain || old.numbers.isEmpty || new.numbers.isEmpty else { return [] }
         let risk =
             new.product == .postgres
-            ? "Another major version does not start on the present files, so move the data with a dump"
-            : "Another major version may refuse the present files, or convert them so that a rollback cannot read them"
+            ? "Another major version does not start on the current files, so move the data with a dump"
+            : "Another major version may refuse the current files, or convert them so that a rollback cannot read them"
         return [
             "\(service.name ?? service.id) \(isCertain ? "changes" : "may change") the major version of \(new.product.rawValue), "
                 + "from \(old.text) to \(new.text). \(risk). Make a backup first"

@@ -28,7 +28,7 @@ public struct FileTemplate: Sendable {
                 let value = task.container.env?.last { $0.hasPrefix(bytes: prefix) }?.after(bytes: prefix)
                 return .text(task.placeholders.expand(variable: String(value ?? "")))
             },
-            "join": TemplateFunction(1...100, "a separator and texts") {
+            "join": TemplateFunction(1...100, "a separator and strings") {
                 (arguments, _) throws(TemplateProblem) -> TemplateValue in
                 try TemplateValue.list(Array(arguments.dropFirst())).joined(by: arguments[0].text())
             },

@@ -58,7 +58,7 @@ public struct FirstStart: Codable, Sendable, Equatable {
         }
         let operands = "\(source.contains(byte: " ") ? "\"\(source)\"" : source) \(Self.short(taskID))"
         return
-            "To delete that data and begin again, run \(stop ?? "")'clusterctl volume resolve --discard \(operands)'. "
+            "To delete that data and start over, run \(stop ?? "")'clusterctl volume resolve --discard \(operands)'. "
             + "To use it as it is, run 'clusterctl volume resolve --accept \(operands)'. Then deploy again"
     }
 

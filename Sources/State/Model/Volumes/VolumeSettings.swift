@@ -62,7 +62,8 @@ public struct VolumeSettings: Sendable, Equatable {
         case "copies": copies = try checked(Int(value), 1...5, "a number from 1 to 5")
         case "size": size = try checked(Quantity.bytes(value), (1 << 20)...(1 << 50), "a size such as 20G")
         case "interval": interval = try checked(duration, times, "a time such as 10s")
-        case "bandwidth": bandwidth = try checked(Quantity.bytes(value), Self.bandwidths, "bytes a second, such as 50M")
+        case "bandwidth":
+            bandwidth = try checked(Quantity.bytes(value), Self.bandwidths, "bytes per second, such as 50M")
         case "failover":
             failsOver = try checked(["manual", "auto"].firstIndex(of: value), 0...1, "manual or auto") == 1
         case "max-age": maximumAge = try checked(duration, times, "a time such as 2m")

@@ -182,7 +182,7 @@ struct RouteGroup {
     private static func rate(_ value: String) throws(RouteMistake) -> RouteOptions.RateLimit {
         let (count, unit) = value.cut(byte: "/")
         guard let seconds = unit.flatMap({ ["s": 1, "m": 60, "h": 3600][$0] }) else {
-            throw RouteMistake(value, mustBe: "requests in a second, a minute or an hour: 10/s, 100/m or 1000/h")
+            throw RouteMistake(value, mustBe: "requests per second, minute or hour: 10/s, 100/m or 1000/h")
         }
         return .init(requests: try RouteValue.number(count, in: 1...1_000_000), seconds: seconds)
     }

@@ -28,8 +28,9 @@ public enum TraefikRedirect {
         let plain = RouteSet(of: service, settings).plainTraefikRoutes
         if let first = plain.first, service.spec.labels?[label] == nil {
             warnings.append(
-                "\(name) serves \(first.place)\(plain.count > 1 ? " and other routes" : "") by plain HTTP too. If Traefik's own service has "
-                    + "redirected to HTTPS, add \(label)=true to its deploy.labels. With false, this warning ends")
+                "\(name) serves \(first.place)\(plain.count > 1 ? " and other routes" : "") by plain HTTP too. "
+                    + "If Traefik's own service has redirected to HTTPS, add \(label)=true to its deploy.labels. "
+                    + "Set it to false to turn this warning off")
         }
         let words = (container?.command ?? []) + (container?.args ?? []) + (container?.env ?? [])
         for word in words {

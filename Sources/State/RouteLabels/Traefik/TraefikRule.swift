@@ -45,7 +45,7 @@ struct TraefikRule {
             for left in all {
                 for right in others {
                     guard left.host == nil || right.host == nil, left.path == nil || right.path == nil else {
-                        throw RouteMistake("its rule asks for two hosts or two paths at once")
+                        throw RouteMistake("its rule requires two hosts or two paths at once")
                     }
                     joined.append(Alternative(host: left.host ?? right.host, path: left.path ?? right.path))
                 }

@@ -47,14 +47,14 @@ public enum BackupReader {
                 cause: error)
         } catch let error as StoreError {
             throw StoreError(
-                .malformed, "the backup is damaged or cut short. Copy it again or use another one", cause: error)
+                .malformed, "the backup is corrupt or truncated. Copy it again or use another one", cause: error)
         }
         guard source.isWhole() else { throw damaged }
         return backup
     }
 
     private static let damaged = StoreError(
-        .malformed, "the backup is damaged: its checksum does not match. Copy it again or use another one")
+        .malformed, "the backup is corrupt: its checksum does not match. Copy it again or use another one")
 
     private static func readBody(_ schema: Schema, from reader: inout PieceReader) throws -> Backup {
         let cluster = try reader.string(limit: BackupFormat.clusterLimit)

@@ -24,13 +24,13 @@ struct PieceReader {
 
     mutating func data(limit: Int = SnapshotFormat.rowLimit) throws -> [UInt8] {
         let count = Int(try integer(UInt32.self))
-        guard count <= limit else { throw StoreError(.malformed, "\(what) is damaged: a field of \(count) bytes") }
+        guard count <= limit else { throw StoreError(.malformed, "\(what) is corrupt: a field of \(count) bytes") }
         return try raw(count)
     }
 
     mutating func string(limit: Int = SnapshotFormat.rowLimit) throws -> String {
         guard let text = String(validating: try data(limit: limit), as: UTF8.self) else {
-            throw StoreError(.malformed, "\(what) is damaged: a name that is not UTF-8")
+            throw StoreError(.malformed, "\(what) is corrupt: a name that is not UTF-8")
         }
         return text
     }
@@ -46,7 +46,7 @@ struct PieceReader {
             piece = try nextPiece()
             position = 0
             guard !piece.isEmpty else {
-                throw StoreError(.malformed, "\(what) is cut short. Copy it again or use another one")
+                throw StoreError(.malformed, "\(what) is truncated. Copy it again or use another one")
             }
             position = min(piece.count, count - collected.count)
             collected += piece[..<position]

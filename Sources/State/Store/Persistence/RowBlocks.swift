@@ -78,7 +78,7 @@ final class RowBlocks {
         let sums = "SELECT block, sum(count), max(number) FROM part_removed GROUP BY block"
         try database.prepare(sums).forEachRow { row in
             guard row.integer(1) >= 0, (0..<Int64.max).contains(row.integer(2)) else {
-                throw StoreError(.damaged, "what is gone of block \(row.integer(0)) is damaged")
+                throw StoreError(.damaged, "the list of removed rows of block \(row.integer(0)) is corrupt")
             }
             removed[row.integer(0)] = Int(row.integer(1))
             lastRemoval = max(lastRemoval, row.integer(2))
@@ -89,7 +89,7 @@ final class RowBlocks {
                 number: row.integer(0), first: row.blob(2), last: row.blob(3), count: Int(row.integer(4)),
                 bytes: Int(row.integer(5)), removed: removed[row.integer(0)] ?? 0)
             guard block.count > 0, block.removed < block.count, block.number < Int64.max else {
-                throw StoreError(.damaged, "block \(block.number) is damaged")
+                throw StoreError(.damaged, "block \(block.number) is corrupt")
             }
             blocks[row.text(1), default: []].append(block)
             lastNumber = max(lastNumber, block.number)
@@ -120,7 +120,7 @@ final class RowBlocks {
         let sealed = try database.prepare("SELECT rows FROM part_block WHERE number = ?")
             .firstRow([.integer(block.number)]) { $0.blob(0) }
         guard let sealed, let plain = sealing.open(sealed, Self.place(of: block, part)) else {
-            throw StoreError(.damaged, "block \(block.number) of \(part) is damaged")
+            throw StoreError(.damaged, "block \(block.number) of \(part) is corrupt")
         }
         var reader = ByteReader(plain[...])
         guard try reader.integer(UInt8.self) == Self.format else {

@@ -52,7 +52,7 @@ final class RowSealing {
     ) throws -> Life {
         let record = Array(proof.dropLast(4))
         guard proof == record + Self.checksum(number, keyNumber, salt, record) else {
-            throw StoreError(.damaged, "the description of the keys in \(path) is damaged")
+            throw StoreError(.damaged, "the description of the keys in \(path) is corrupt")
         }
         guard let key = keys.key(keyNumber) else {
             throw StoreError(

@@ -148,7 +148,7 @@ final class SQLiteStateStorage: StateStorage, @unchecked Sendable {
 
     private func unseal(_ value: [UInt8], _ place: [UInt8], _ what: String) throws -> [UInt8] {
         guard let plain = sealing.open(value, place) else {
-            throw StoreError(.damaged, "\(what) in \(path) is damaged")
+            throw StoreError(.damaged, "\(what) in \(path) is corrupt")
         }
         return plain
     }

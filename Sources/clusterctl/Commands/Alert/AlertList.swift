@@ -12,7 +12,8 @@ enum AlertList: Command {
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
         guard let alerts = try await session.alerts() else {
-            throw Failure("the managers keep no alerts", hint: "Upgrade clusterd on them, or run 'clusterctl status'.")
+            throw Failure(
+                "the managers do not support alerts", hint: "Upgrade clusterd on them, or run 'clusterctl status'.")
         }
         let rows = alerts.map { row in
             let alert = row.value

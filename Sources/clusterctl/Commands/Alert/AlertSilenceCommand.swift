@@ -38,6 +38,6 @@ enum AlertSilenceCommand: Command {
             comment: arguments.value("comment"))
         let silence = try await session.engine.fetch(AlertSilence.self, path, method: .post, json: request)
         let count = try await session.alerts()?.count { silence.matches($0.value) } ?? 0
-        session.console.line("\(match) is silenced until \(silence.until), and matches \(count) of the present alerts")
+        session.console.line("\(match) is silenced until \(silence.until), and matches \(count) of the current alerts")
     }
 }

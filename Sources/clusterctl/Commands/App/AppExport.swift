@@ -18,7 +18,7 @@ enum AppExport: Command {
         let application = try await Application(installedAs: arguments.positionals[0], session)
         let folder = arguments.positionals.last ?? application.name
         guard !Files.exists(folder) || (try? Files.list(folder))?.isEmpty == true else {
-            throw Failure("\(folder) exists, and is no empty folder")
+            throw Failure("\(folder) exists and is not an empty directory")
         }
         let images = try await session.engine.updatedImages(of: application.name).mapValues(\.updated)
         var files = application.project.files(with: images)
@@ -27,6 +27,7 @@ enum AppExport: Command {
         }
         try ProjectBundle(texts: files).write(to: folder)
         session.console.line(
-            "\(folder)/compose.yaml is written. Keep .env and the folder secrets out of git: they have the passwords")
+            "\(folder)/compose.yaml is written. Keep .env and the secrets directory out of git: they contain the passwords"
+        )
     }
 }

@@ -66,7 +66,8 @@ enum AppInstall: Command {
         throw Failure(
             "the volume \(left.name) is left from an earlier stack \(name), and new passwords would not fit its data",
             hint:
-                "Bring it back with 'clusterctl backup restore --stack \(name)', or use --name, or remove the data with 'clusterctl stack rm --volumes \(name)', or give the former values of "
+                "Restore it with 'clusterctl backup restore --stack \(name)', or use --name, or remove the data "
+                + "with 'clusterctl stack rm --volumes \(name)', or give the previous values of "
                 + "\(application.project.newSecrets.joined(separator: ", ")) with --set.")
     }
 

@@ -38,7 +38,7 @@ struct Application {
         copying copied: [String: StackSettings.Variable]? = nil, _ session: Session
     ) throws {
         guard let listeners = settings.listeners else {
-            throw Failure("the managers cannot keep an application yet", hint: "Upgrade all managers first.")
+            throw Failure("the managers do not support applications yet", hint: "Upgrade all managers first.")
         }
         let variables = copied ?? settings.stack.variables
         let given = try Self.variables(arguments, over: variables)

@@ -59,7 +59,7 @@ struct TemplateSourceOption {
         else {
             throw Failure(
                 "the application was installed from \(Terminal.harmless(origin)), which cannot be read here",
-                hint: "Run 'clusterctl app upgrade' where it can, or name another place with --templates.")
+                hint: "Run 'clusterctl app upgrade' where it can, or name another source with --templates.")
         }
         return origin
     }

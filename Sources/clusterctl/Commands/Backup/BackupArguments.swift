@@ -57,7 +57,7 @@ enum BackupArguments {
             let (name, rest) = (line.after(bytes: "export ") ?? line[...]).cut(byte: "=")
             // A message must not show the line, which may be a secret.
             guard var value = rest.map({ String($0.cut(bytes: " #").before).trimmed }) else {
-                throw Failure("line \(number + 1) of the credentials is not KEY=VALUE")
+                throw Failure("line \(number + 1) of the credentials file is not KEY=VALUE")
             }
             if value.count > 1, value.first == value.last, value.first == "\"" || value.first == "'" {
                 value = String(value.dropFirst().dropLast())

@@ -91,7 +91,7 @@ enum BackupConfigure: Command {
     private static func workerText(_ settings: BackupSettings) -> String {
         guard settings.target?.isFolder == false else { return "full" }
         return settings.isAppendOnly.map { $0 ? "append" : "full" }
-            ?? "full, so each can delete all backups. Run 'clusterctl backup configure --workers append'"
+            ?? "full, so each worker can delete all backups. Run 'clusterctl backup configure --workers append'"
     }
 
     static func settings(from arguments: Arguments) throws -> BackupSettings {

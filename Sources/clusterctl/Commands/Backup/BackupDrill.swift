@@ -59,7 +59,7 @@ enum BackupDrill: Command {
                 drill = present
                 progress?.show(["\(drill.keptName ?? drill.stack): \(drill.phase.rawValue)"])
             } catch let error as EngineError where error.isTransient {
-                progress?.show(["no manager responds. The next leader goes on"])
+                progress?.show(["no manager responds. The next leader continues the drill"])
             }
         }
         return drill

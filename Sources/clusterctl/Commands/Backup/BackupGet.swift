@@ -50,8 +50,8 @@ enum BackupGet: Command {
             let piece: [UInt8]?
             do { piece = try await pieces.next() } catch {
                 throw Failure(
-                    "the download has ended early: \(error)",
-                    hint: "Run the command again. 'clusterctl backup verify' shows whether the backup is damaged.")
+                    "the download was interrupted: \(error)",
+                    hint: "Run the command again. 'clusterctl backup verify' shows whether the backup is corrupt.")
             }
             guard let piece else { return }
             try sink(piece)

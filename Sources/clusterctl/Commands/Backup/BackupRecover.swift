@@ -63,7 +63,7 @@ enum BackupRecover: Command {
         session.console.warn(of: listing.warnings)
         try LoadWait.report(listing.loads ?? [], in: session)
         if listing.backups.last(where: { $0.phase == .done })?.damage == .damaged {
-            throw Failure("the backup is damaged, and all but the parts above are restored")
+            throw Failure("the backup is corrupt. Everything except the parts above is restored")
         }
         let lost = places.filter { [.missing, .damaged].contains($0.state) }.map(\.name)
         guard lost.isEmpty else {

@@ -65,7 +65,7 @@ enum BackupRestore: Command {
             try await !session.backups().backups.contains(where: { $0.pin == wanted && $0.id == backup.backupID })
         {
             session.console.warn(of: [
-                "the backup \(wanted) has not saved \(name). The earlier \(backup.backupID) is used"
+                "the backup \(wanted) does not contain \(name). The earlier \(backup.backupID) is used"
             ])
         }
         var request = OperationRequest(target: arguments.positionals.dropFirst().first)
@@ -132,7 +132,7 @@ enum BackupRestore: Command {
             let isAboutBackup: Bool = ["there is no backup", "the backup "].contains {
                 missingVolumes.message.hasPrefix(bytes: $0)
             }
-            let reason: String = isAboutBackup ? "the backup has none of this stack" : missingVolumes.message
+            let reason: String = isAboutBackup ? "the backup has no keys of this stack" : missingVolumes.message
             session.console.line(Terminal.harmless("no volume is restored: \(reason)"))
             if changedKeys == nil { session.console.line("the keys are the same as in the backup") }
         }

@@ -46,7 +46,7 @@ enum BackupRun: Command {
                 }
                 if !steps.isEmpty { progress?.show(steps) }
             } catch let error as EngineError where error.isTransient {
-                progress?.show(["no manager responds. The next leader goes on"])
+                progress?.show(["no manager responds. The next leader continues the drill"])
             }
         }
         progress?.clear()

@@ -32,7 +32,7 @@ enum BackupVerify: Command {
             } catch let error as EngineError where error.status == 403 && refusals + 1 < parts.count {
                 // A token with labels may check only its own volumes. The command fails if it may check nothing.
                 refusals += 1
-                session.console.line("\(title): not checked, because you lack the right")
+                session.console.line("\(title): not checked, because you lack permission")
             } catch let error as EngineError where error.status != 403 && !error.isWithoutLeader {
                 failures += 1
                 session.console.line("\(title): \(Terminal.harmless("\(error)"))")

@@ -16,7 +16,7 @@ enum LoadWait {
             do { open = try await session.backups().loads?.filter { slots.contains($0.slot) } ?? [] } catch let error
                 as EngineError where error.isTransient
             {
-                progress?.show(["no manager responds. The nodes go on"])
+                progress?.show(["no manager responds. The nodes continue the restore"])
                 try await Task.sleep(for: interval)
                 continue
             }

@@ -39,7 +39,7 @@ struct RemovedStack {
             })
         session.console.line(
             Terminal.harmless(
-                "bring back the stack \(name) with \(plan.services.joined(separator: ", ")) and its variables, from the backup \(plan.backupID)"
+                "restore the stack \(name) with \(plan.services.joined(separator: ", ")) and its variables, from the backup \(plan.backupID)"
             ))
         let scope = BackupScope(stack: name, service: nil)
         let keys = plan.hasKeys == true ? StackKeyRestore(stack: name, backupID: plan.backupID) : nil

@@ -18,8 +18,8 @@ enum SecondStack {
                 "the restore of \(stack) as \(name) \(failure)",
                 hint: stays
                     ? "The stack stays. 'clusterctl stack logs \(name)' shows the output of its services."
-                    : "Nothing of it stays.")
+                    : "The new stack was removed.")
         }
-        session.console.line("It has no routes, ports, jobs or way out, and it is not backed up.")
+        session.console.line("It has no routes, ports, jobs or outbound access, and it is not backed up.")
     }
 }

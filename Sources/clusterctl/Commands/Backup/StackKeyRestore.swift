@@ -18,7 +18,7 @@ struct StackKeyRestore {
             "restore the keys of \(stack) from the backup \(plan.backupID): \(plan.written) to write, \(plan.deleted) to delete"
         )
         session.console.warn(of: [
-            "'backup undo' does not bring keys back. 'clusterctl kv export \(KeyOwner.stack(stack).prefix)' saves them"
+            "'backup undo' does not restore keys. 'clusterctl kv export \(KeyOwner.stack(stack).prefix)' saves them"
         ])
         return StackKeyRestore(stack: stack, backupID: plan.backupID)
     }

@@ -24,7 +24,7 @@ struct BuildFiles {
     ///   - others: further contexts by their names: folders, addresses, or `docker-image://IMAGE`.
     init(context: String, file: String?, others: [String: String]) throws {
         guard context != "-" else {
-            guard others.isEmpty else { throw Failure("--build-context needs a folder or an address as PATH") }
+            guard others.isEmpty else { throw Failure("--build-context needs a directory or a URL as PATH") }
             guard file != "-" else { throw Failure("standard input cannot be both the files and the Dockerfile") }
             (body, dockerfile) = try Self.standardInput(file)
             return
@@ -40,7 +40,7 @@ struct BuildFiles {
                 return
             }
         } else {
-            guard Files.isDirectory(context) else { throw Failure("\(context) is not a folder") }
+            guard Files.isDirectory(context) else { throw Failure("\(context) is not a directory") }
             let usual = ["Dockerfile", "dockerfile"].first { Files.exists("\(context)/\($0)") } ?? "Dockerfile"
             if let inside = try file.map({ try Self.place(of: $0, in: context) }) ?? usual {
                 guard Files.exists("\(context)/\(inside)") else {
@@ -56,7 +56,7 @@ struct BuildFiles {
         contexts = others
         for (name, source) in others where !Self.isAddress(source) && !source.hasPrefix(bytes: "docker-image://") {
             guard Files.isDirectory(source) else {
-                throw Failure("the build context \(name): \(source) is not a folder")
+                throw Failure("the build context \(name): \(source) is not a directory")
             }
             contexts[name] = try archive.add(FileList(folder: source, ignored: Self.ignoreList(source, source + "/")))
         }

@@ -14,7 +14,7 @@ enum BuildOutput {
                 if let found = try show(Array(line), on: console) { summary = found }
             }
             guard lines.rest.count <= 8 << 20 else {
-                throw Failure("the response of the daemon has a line without an end")
+                throw Failure("the response of the daemon has an unterminated line")
             }
         }
         guard lines.rest.allSatisfy({ $0 <= 32 }) else {

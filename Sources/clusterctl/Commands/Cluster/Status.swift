@@ -63,7 +63,7 @@ enum Status: Command {
         {
             rows.append([
                 "rebalance",
-                "tasks can leave overloaded nodes by themselves. Choose with 'clusterctl rebalance --auto on' or '--auto off'",
+                "tasks can leave overloaded nodes automatically. Choose with 'clusterctl rebalance --auto on' or '--auto off'",
             ])
         }
         return rows
@@ -97,7 +97,8 @@ enum Status: Command {
         }
         if let count = backups?.unsavedPlaces {
             rows.append([
-                "backups", "none, so a dead disk loses \(count.of("place")) of data. \(BackupConfigure.reminder)",
+                "backups",
+                "none, so a disk failure loses the data in \(count.of("location")). \(BackupConfigure.reminder)",
             ])
         } else if let backups, backups.settings != nil {
             let last = backups.backups.last { $0.phase == .done && $0.failures.isEmpty && $0.only == nil }.map {

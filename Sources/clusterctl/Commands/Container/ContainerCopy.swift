@@ -65,7 +65,7 @@ enum ContainerCopy: Command {
         }
         let isFolder = PathInContainer(response.headers)?.isDirectory == true
         if target.hasSuffix("/"), !isFolder { throw Failure("\(target) does not exist") }
-        if isFolder, Files.exists(target) { throw Failure("\(target) is a file, and \(source.path) a folder") }
+        if isFolder, Files.exists(target) { throw Failure("\(target) is a file, and \(source.path) a directory") }
         var plain = target
         while plain.utf8.count > 1, plain.hasSuffix("/") { plain.removeLast() }
         guard let file = Files.copyTarget(plain) else {
@@ -97,7 +97,9 @@ enum ContainerCopy: Command {
         if arguments.flag("archive") { query.append(("copyUIDGID", "true")) }
         let body: HTTPBody
         if source == "-" {
-            guard stat?.isDirectory == true else { throw Failure("\(target.path) must be a folder in the container") }
+            guard stat?.isDirectory == true else {
+                throw Failure("\(target.path) must be a directory in the container")
+            }
             query.append(("path", target.path))
             body = try Upload(path: "-").body(progress: nil)
         } else {
@@ -132,7 +134,7 @@ enum ContainerCopy: Command {
             return (target, TarProcess.pack(["-C", source, "."]))
         }
         if stat?.isDirectory == true { return (target, TarProcess.pack(["-C", name.parent, "--", name.name])) }
-        if stat != nil, isFolder { throw Failure("\(target) is a file in the container, and \(source) a folder") }
+        if stat != nil, isFolder { throw Failure("\(target) is a file in the container, and \(source) a directory") }
         if stat == nil, target.hasSuffix("/"), !isFolder { throw Failure("\(target) does not exist in the container") }
         let other = CopyName(of: target)
         return (

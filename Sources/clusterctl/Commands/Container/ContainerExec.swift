@@ -40,7 +40,7 @@ enum ContainerExec: Command {
         let isTyped = isPlain && session.input.isTerminal && session.console.width != nil
         let (reads, hasTerminal) = (isTyped || arguments.flag("interactive"), isTyped || arguments.flag("tty"))
         if hasTerminal, reads, !isDetached, !session.input.isTerminal {
-            throw Failure("the input device is not a TTY", hint: "Leave out -t to pass on what is not typed.")
+            throw Failure("the input device is not a TTY", hint: "Leave out -t to use piped input.")
         }
         var request: [String: JSONValue] = [
             "Cmd": .list(arguments.trailing), "Tty": .bool(hasTerminal), "AttachStdin": .bool(reads && !isDetached),

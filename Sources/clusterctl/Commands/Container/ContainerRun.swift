@@ -27,7 +27,7 @@ enum ContainerRun: Command {
         let isDetached = arguments.flag("detach")
         let keys = try DetachKeys.option(arguments.value("detach-keys"))
         if arguments.flag("tty"), arguments.flag("interactive"), !isDetached, !session.input.isTerminal {
-            throw Failure("the input device is not a TTY", hint: "Leave out -t to pass on what is not typed.")
+            throw Failure("the input device is not a TTY", hint: "Leave out -t to use piped input.")
         }
         let id = try await ContainerCreate.create(arguments, in: session, isDetached: isDetached)
         if isDetached {

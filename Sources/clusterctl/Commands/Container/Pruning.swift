@@ -15,7 +15,7 @@ enum Pruning {
     static func confirm(_ question: String, _ arguments: Arguments, _ session: Session) async throws {
         guard !arguments.flag("force") else { return }
         guard session.input.isTerminal else {
-            throw Failure("nothing was removed", hint: "Use --force to remove without a question.")
+            throw Failure("nothing was removed", hint: "Use --force to remove without confirmation.")
         }
         guard try await session.agrees(to: question) else { throw Failure("nothing was removed") }
     }

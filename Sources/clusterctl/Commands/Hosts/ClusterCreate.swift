@@ -38,7 +38,7 @@ enum ClusterCreate: Command {
         let context = Contexts.Context(host: SSHHost.scheme + hosts[0].description)
         if let other = try Contexts.load(session.environment).contexts[name], other != context {
             throw Failure(
-                "the context '\(name)' exists, and leads to \(other.host)", hint: "Choose another one with --name.")
+                "the context '\(name)' exists, and points to \(other.host)", hint: "Choose another one with --name.")
         }
         var provisioner = try HostArguments.provisioner(arguments, in: session)
         provisioner.ports = PortPlan(
@@ -55,7 +55,7 @@ enum ClusterCreate: Command {
         var known = KnownManagers(host: context.host, nodeID: first.nodeID, clusterID: first.cluster?.id ?? "")
         known.update(from: nodes)
         KnownManagers.File(of: name, session.environment)?.save(known)
-        session.console.line("The context '\(name)' leads to it, and is now the default. Try 'clusterctl status'.")
+        session.console.line("The context '\(name)' points to it, and is now the default. Try 'clusterctl status'.")
         if let variable = ["CLUSTER_HOST", "CLUSTER_CONTEXT"].first(where: { session.environment[$0]?.isEmpty == false }
         ) {
             session.console.warn("Warning: $\(variable) is set, and overrides the default context")

@@ -39,7 +39,7 @@ enum NodeCloudInit: Command {
         // The managers judge the token by their own clocks.
         let end = try await session.engine.fetch(SystemInfo.self, ["info"]).systemTime + validity
         guard let token = JoinToken(invitation.token(role))?.expiring(at: end) else {
-            throw Failure("the join token is damaged")
+            throw Failure("the join token is corrupt")
         }
         session.console.write(
             CloudInit.userData(

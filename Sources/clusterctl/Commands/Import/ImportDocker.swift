@@ -105,7 +105,8 @@ enum ImportDocker: Command {
         guard !arguments.flag("yes") else { return }
         guard session.input.isTerminal, try await session.agrees(to: Terminal.harmless(question)) else {
             throw Failure(
-                "nothing was changed", hint: session.input.isTerminal ? nil : "Use --yes to go on without a question.")
+                "nothing was changed",
+                hint: session.input.isTerminal ? nil : "Use --yes to continue without confirmation.")
         }
     }
 }

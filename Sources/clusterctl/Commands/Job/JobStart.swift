@@ -77,8 +77,8 @@ enum JobStart: Command {
             } catch let error as EngineError where error.isTransient {}
             if let limit, ContinuousClock.now - start >= limit {
                 throw Failure(
-                    "run \(number) of \(name) still goes on after \(DurationText.human(limit).firstLowercased)",
-                    hint: "Run 'clusterctl job stop \(name) \(number)' to end it.")
+                    "run \(number) of \(name) is still running after \(DurationText.human(limit).firstLowercased)",
+                    hint: "Run 'clusterctl job stop \(name) \(number)' to stop it.")
             }
             try await Task.sleep(for: intervals.next())
         }

@@ -51,7 +51,7 @@ struct ExportedKey: Sendable, Equatable {
             throw Mistake(description: "the key must have 1 to \(Limits.key) bytes")
         }
         guard let data = Data(base64Encoded: value) else {
-            throw Mistake(description: "member 'value' of \(Terminal.harmless(key)) must be base64")
+            throw Mistake(description: "field 'value' of \(Terminal.harmless(key)) must be base64")
         }
         guard data.count <= Limits.value else {
             throw Mistake(description: "the value of \(Terminal.harmless(key)) is longer than \(Limits.value) bytes")

@@ -44,7 +44,7 @@ enum LogSearchCommand: Command {
         for try await piece in try await session.engine.open(.get, ["cluster", "logs"], query: query).body {
             var lines = (rest + piece).split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)
             rest = Array(lines.removeLast())
-            guard rest.count <= longestLine else { throw Failure("the daemon's answer is no log") }
+            guard rest.count <= longestLine else { throw Failure("the daemon's response is not a log") }
             var output: [UInt8] = []
             for line in lines {
                 if line.starts(with: #"{"Warning":"#.utf8) {
@@ -64,7 +64,8 @@ enum LogSearchCommand: Command {
         }
         guard warnings.isEmpty else { throw Failure("the result is incomplete: " + warnings.joined(separator: "; ")) }
         guard !hasLines else { return }
-        session.console.write(Array("No kept line matches.\(try await hint(for: query, session))\n".utf8), to: .error)
+        session.console.write(
+            Array("No stored log line matches.\(try await hint(for: query, session))\n".utf8), to: .error)
     }
 
     /// A name with a typing error must not look like a night without errors.
@@ -75,7 +76,7 @@ enum LogSearchCommand: Command {
             .get, ["cluster", "logs"], query: names + query.filter { $0.0 == "of" } + [("limit", "1")])
         guard try await any.body.collect(upTo: longestLine).isEmpty else { return "" }
         return
-            " Nothing at all is kept for \(names.map { "--\($0.0) \($0.1 ?? "")" }.joined(separator: " ")). Check the name."
+            " No logs are stored for \(names.map { "--\($0.0) \($0.1 ?? "")" }.joined(separator: " ")). Check the name."
     }
 
     private static func query(_ arguments: Arguments, now: Timestamp) throws -> [(String, String?)] {

@@ -130,7 +130,7 @@ struct BackupFile {
         if let failure { throw failure }
         guard check.isWhole() else {
             throw Failure(
-                "the backup is damaged: its checksum does not match", hint: "It cannot be used. Run the command again.")
+                "the backup is corrupt: its checksum does not match", hint: "It cannot be used. Run the command again.")
         }
         // Only a whole backup gets its last block, without which it does not open.
         if let last = sealer?.finish() {

@@ -36,8 +36,8 @@ enum ManagerRestore: Command {
         let others =
             answer.hasNewRoot == true
             ? "The root certificate of the backup has expired or has lost its key, so the cluster has a new one. On all other nodes, run:"
-            : "Workers that knew a manager at \(answer.address) reconnect automatically (the backup has \(answer.workers) workers). "
-                + "On all other workers and on all former managers, run:"
+            : "Workers that knew a manager at \(answer.address) reconnect automatically (the backup has "
+                + "\(answer.workers) workers). On all other workers and on all previous managers, run:"
         session.console.line(
             """
             Cluster \(answer.clusterID) restored to revision \(answer.revision) of \(answer.takenAt) (\(answer.rows) rows). \

@@ -48,7 +48,7 @@ enum ManagerUnlockKey: Command {
             if isStored || (error as? EngineError)?.status ?? 500 >= 500 {
                 session.console.warn(
                     "Managers may already be locked with this new key:\n\n    \(offered)\n\n"
-                        + "Keep it, and any former key, until 'clusterctl manager unlock-key' answers.")
+                        + "Keep it, and any previous key, until 'clusterctl manager unlock-key' succeeds.")
             }
             throw error
         }

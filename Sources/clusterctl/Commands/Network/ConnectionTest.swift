@@ -58,7 +58,7 @@ struct ConnectionTest {
         }
         guard try await trial(address, port: port).outcome == .connected else {
             throw Failure(
-                "the tasks of \(host) answer, but its address \(address) does not",
+                "the tasks of \(host) respond, but its address \(address) does not",
                 hint: "They may not count as ready yet. Run 'clusterctl service ps \(server.name ?? "")'.")
         }
         session.console.line("\(name) reaches \(host):\(port)")
@@ -163,7 +163,7 @@ struct ConnectionTest {
         // A policy may deny echoes, so their loss counts only together with that of the handshake.
         if result.largestEcho == 0, result.outcome != .connected, result.outcome != .refused {
             throw Failure(
-                "no packet from \(here) gets an answer from \(taskName) on \(there)",
+                "no packet from \(here) gets a response from \(taskName) on \(there)",
                 hint: "Run 'clusterctl doctor' to find the closed port or the missing route between the nodes.")
         }
         if (1..<max(result.mtu, 1)).contains(result.largestEcho) {
@@ -173,7 +173,7 @@ struct ConnectionTest {
         }
         pass(
             "path",
-            "\(taskName) on \(there) answers"
+            "\(taskName) on \(there) responds"
                 + (result.largestEcho > 0
                     ? " packets of \(result.mtu) bytes"
                     : ". Large packets were not tried, because it gets no echo requests"))
@@ -210,7 +210,7 @@ struct ConnectionTest {
 
     private func testOutside(_ host: String, at address: String, port: UInt16?) async throws {
         guard let port else {
-            throw Failure("\(host) is no service, so its port is not known", hint: "Name one, as in \(host):443.")
+            throw Failure("\(host) is not a service, so its port is not known", hint: "Name one, as in \(host):443.")
         }
         try await checkPolicy(to: address, port)
         let result = try await trial(address, port: port)
@@ -220,7 +220,7 @@ struct ConnectionTest {
         case .unreachable, .timedOut, nil:
             if let subnet = result.subnet, !isOnHostNetwork { throw await hidden(address, by: subnet) }
             throw Failure(
-                "\(address) does not answer on port \(port)",
+                "\(address) does not respond on port \(port)",
                 hint: "Check its firewall, and whether \(nodeName(nodeID)) itself reaches it.")
         }
     }
@@ -231,7 +231,7 @@ struct ConnectionTest {
         let network = all.first { $0.ipam.config?.contains { $0.subnet == subnet } == true }
         let owner = network.map { "the network \($0.networkName)" } ?? "a network of \(name)"
         return Failure(
-            "\(address) does not answer. It is in \(subnet), the subnet of \(owner), which hides other machines with such addresses",
+            "\(address) does not respond. It is in \(subnet), the subnet of \(owner), which hides other machines with such addresses",
             hint: "To reach them, remove the network and create it again with another subnet. "
                 + (network == nil
                     ? "For the bridge to the host, set 'gateway-pool' in clusterd.conf on \(nodeName(nodeID)) and reboot."

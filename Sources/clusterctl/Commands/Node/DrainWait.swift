@@ -76,7 +76,7 @@ enum DrainWait {
             "  \($0.shortName(nodes: nodes))  on \(nodes[$0.nodeID ?? ""] ?? ""), \($0.status.error ?? "")"
         }
         let heading = lines.count == 1 ? "1 task keeps running" : "\(lines.count) tasks keep running"
-        let text = (["\(heading) for lack of another place"] + lines.sorted()).joined(separator: "\n")
+        let text = (["\(heading) for lack of another suitable node"] + lines.sorted()).joined(separator: "\n")
         let hint = "A task moves as soon as another node can run it. Use --stop-all to stop it now."
         return bound.isEmpty ? (text, hint) : (boundText(bound, nodes) + "\n" + text, boundHint + "\n" + hint)
     }
@@ -94,7 +94,7 @@ enum DrainWait {
         let lines = Set(
             tasks.map { task in
                 "  \(task.shortName(nodes: nodes))  on \(nodes[task.nodeID ?? ""] ?? ""), "
-                    + (task.boundVolumes?.allSatisfy(NodeVolume.isFolder) == true ? "folder " : "volume ")
+                    + (task.boundVolumes?.allSatisfy(NodeVolume.isFolder) == true ? "directory " : "volume ")
                     + (task.boundVolumes ?? []).joined(separator: ", ")
             })
         // The tasks of a sleeping stack are prepared, and do not run.

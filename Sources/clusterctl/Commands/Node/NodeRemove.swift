@@ -63,7 +63,7 @@ enum NodeRemove: Command {
         guard volumes.allSatisfy({ $0.status != "ok" }) else {
             guard
                 try await session.agrees(
-                    to: "The node is up, so a move would lose nothing. Give its data up all the same?")
+                    to: "The node is up, so a move would lose nothing. Abandon its data anyway?")
             else {
                 throw Failure(
                     "nothing was changed", hint: "Run 'clusterctl node drain \(node.node) --move-volumes' first.")
@@ -71,7 +71,7 @@ enum NodeRemove: Command {
             return false
         }
         guard try await session.agrees(to: "Restore the backups on other nodes first?") else {
-            guard try await session.agrees(to: "Give this data up?") else { throw Failure("nothing was changed") }
+            guard try await session.agrees(to: "Abandon this data?") else { throw Failure("nothing was changed") }
             return false
         }
         var request = OperationRequest()
@@ -105,7 +105,7 @@ enum NodeRemove: Command {
             "'clusterctl backup restore \($0.volume.shortName) --backup \($0.backupID) --node \($0.hostname)' restores its data of "
                 + "\(Timestamp(seconds: $0.createdAt.seconds))"
         }
-        let ways = [restore, isForced ? nil : "'clusterctl volume release' gives the data up"].compactMap(\.self)
+        let ways = [restore, isForced ? nil : "'clusterctl volume release' abandons the data"].compactMap(\.self)
         let fact =
             isForced
             ? "\(tasks) gave up \(volume.text)" : "\(volume.text) stays bound to \(tasks), in case the host joins again"

@@ -67,7 +67,7 @@ enum RebalanceCommand: Command {
     private static func confirm(_ count: Int, _ arguments: Arguments, _ session: Session) async throws {
         guard !arguments.flag("yes") else { return }
         guard session.input.isTerminal else {
-            throw Failure("no task was moved", hint: "Use --yes to move them without a question.")
+            throw Failure("no task was moved", hint: "Use --yes to move them without confirmation.")
         }
         guard try await session.agrees(to: "Move \(count == 1 ? "this task" : "these \(count) tasks")?") else {
             throw Failure("no task was moved")

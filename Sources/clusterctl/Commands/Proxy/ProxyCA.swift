@@ -23,7 +23,7 @@ enum ProxyCA: Command {
         }
         guard let root = try await read() else {
             throw Failure(
-                "the cluster has no authority for local names yet",
+                "the cluster has no certificate authority for local names yet",
                 hint: "It is created with the first route that ends in \(endings).")
         }
         session.console.write(root)

@@ -29,7 +29,7 @@ enum RouteLogs: Command {
         for try await piece in try await session.engine.open(.get, ["cluster", "routes", "logs"], query: query).body {
             var lines = (rest + piece).split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)
             rest = Array(lines.removeLast())
-            guard rest.count <= longestLine else { throw Failure("the daemon's answer is no access log") }
+            guard rest.count <= longestLine else { throw Failure("the daemon's response is not an access log") }
             for line in lines { try show(Array(line), session) }
         }
     }

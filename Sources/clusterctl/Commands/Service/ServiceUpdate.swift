@@ -63,7 +63,7 @@ enum ServiceUpdate: Command {
         let paths = settingsSetBack(from: service.spec, to: spec, defined: defined ?? service.spec)
         guard !paths.isEmpty else { return }
         session.console.warn(of: [
-            "the next 'stack deploy' or push of \(stack) sets this change back: \(paths.joined(separator: ", ")). "
+            "the next 'stack deploy' or push of \(stack) reverts this change: \(paths.joined(separator: ", ")). "
                 + "To keep it, make it with 'clusterctl stack edit \(stack)'"
         ])
     }

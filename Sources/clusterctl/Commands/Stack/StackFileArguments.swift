@@ -30,7 +30,7 @@ enum StackFileArguments {
             return try await body(definition(arguments, session), ProjectFiles.Choice(arguments, session))
         }
         guard let name = arguments.positionals.first, !options.map(\.name).contains(where: arguments.flag) else {
-            throw arguments.usage("--bundle needs STACK, and takes the place of the options for files")
+            throw arguments.usage("--bundle needs STACK, and replaces the file options")
         }
         try checkName(name)
         let bundle = try ProjectBundle(json: Upload(path: path).bytes(upTo: ProjectBundle.Limits.bytes))
@@ -80,7 +80,8 @@ enum StackFileArguments {
         do { arguments.positionals = [try defaultName(Arguments(path: [])).name] } catch {
             // A repository that is pushed needs no Compose file.
             guard Files.exists(".git"), !PushedProject.composeFiles.contains(where: Files.exists) else {
-                throw given.usage("missing argument STACK, and no name follows from this folder: \(error)")
+                throw given.usage(
+                    "missing argument STACK, and no name can be derived from the current directory: \(error)")
             }
             arguments.positionals = [name(ofFolder: try currentFolder())]
         }
@@ -180,7 +181,7 @@ enum StackFileArguments {
     }
 
     private static func currentFolder() throws(Failure) -> String {
-        guard let path = getcwd(nil, 0) else { throw Failure("cannot find out the current folder") }
+        guard let path = getcwd(nil, 0) else { throw Failure("cannot determine the current directory") }
         defer { free(path) }
         return String(cString: path)
     }

@@ -36,7 +36,7 @@ enum StackOutdated: Command {
             let found = findings.first { $0.id == service.id }
             // Findings of this moment need no second request, which the registry may count as a pull.
             var digest = found?.digest ?? image.digest
-            var problem = found == nil ? "not asked" : found?.problem
+            var problem = found == nil ? "not checked" : found?.problem
             if !isFresh || found?.wasAsked != true || found?.gap == .noAnswer {
                 if newest[image.name] == nil { newest[image.name] = await Self.digest(of: service.spec, session) }
                 digest = try? newest[image.name]?.get()
@@ -49,7 +49,7 @@ enum StackOutdated: Command {
             let state = state(of: running, newest: digest, versions: found?.tags ?? [], problem: problem)
             let tags = found?.tags.joined(separator: ", ") ?? ""
             let versions =
-                found?.wasAsked != true ? "not asked" : tags.isEmpty && found?.problem != nil ? "unknown" : tags
+                found?.wasAsked != true ? "not checked" : tags.isEmpty && found?.problem != nil ? "unknown" : tags
             let update = found?.obstacle ?? found?.update.map { "to \(PinnedImage($0).tag), pending" } ?? ""
             let object = [
                 "Service": name, "Image": image.name, "Running": running?.digest ?? "", "Newest": digest ?? "",

@@ -73,7 +73,7 @@ enum StackRemove: Command {
             if settings?.stack.variables.isEmpty == false { try await conclude(variablesOf: stack, arguments, session) }
             let releases = (try? await session.engine.fetch([StackRelease].self, ["cluster", "stacks"])) ?? []
             for release in releases where release.isPreview(of: stack) {
-                session.console.line("the preview \(release.stack) stays until its time is over")
+                session.console.line("the preview \(release.stack) stays until it expires")
             }
         }
     }
@@ -126,10 +126,10 @@ enum StackRemove: Command {
         do {
             let answer = try await session.engine.open(.delete, ["cluster", "logs"], query: [("stack", stack)])
             let later = try await answer.decode([String: [String]].self)["Later"] ?? []
-            session.console.line("kept logs of \(stack) removed")
+            session.console.line("stored logs of \(stack) removed")
             guard !later.isEmpty else { return }
             session.console.warn(of: [
-                "the logs on \(later.joined(separator: ", ")) are removed when these nodes answer again"
+                "the logs on \(later.joined(separator: ", ")) are removed when these nodes are reachable again"
             ])
         } catch let error as EngineError where error.isUnknownCall {
             // Earlier versions keep no logs.
@@ -143,7 +143,7 @@ enum StackRemove: Command {
         session.console.line(
             "- the variables of \(stack)" + (arguments.flag("variables") ? "" : ", once its data is deleted"))
         guard arguments.flag("volumes") else { return session.console.line("Its volumes stay.") }
-        session.console.line("- the kept logs of \(stack)")
+        session.console.line("- the stored logs of \(stack)")
         showKeys(try await countKeys(of: stack, session), of: stack, in: session)
         VolumeRemoval(of: stack, services.map(\.spec), among: try await VolumeRemoval.list(in: session)).show(
             in: session)
@@ -168,7 +168,7 @@ enum StackRemove: Command {
         showKeys(keys, of: stack, in: session)
         guard !shown.removed.isEmpty || keys > 0 else { return [] }
         try await arguments.confirm(
-            "Remove \(stack) with this data? Snapshots, standby copies and kept logs go too.", in: session)
+            "Remove \(stack) with this data? Snapshots, standby copies and stored logs are removed too.", in: session)
         return try await plan().removed(alsoBy: shown)
     }
 

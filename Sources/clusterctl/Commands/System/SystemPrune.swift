@@ -11,7 +11,7 @@ enum SystemPrune: Command {
         ])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
-        var kinds = ["stopped containers", "writable layers of ended tasks", "unused networks"]
+        var kinds = ["stopped containers", "writable layers of exited tasks", "unused networks"]
         if arguments.flag("volumes") { kinds.append("unused anonymous volumes") }
         kinds.append(arguments.flag("all") ? "unused images" : "dangling images")
         try await Pruning.confirm("Remove all \(kinds.joined(separator: ", "))?", arguments, session)

@@ -52,6 +52,6 @@ enum TaskFailureCommand: Command {
             value.map { marks[min(Int($0 / top * Double(marks.count)), marks.count - 1)] } ?? " "
         }
         return "\(String(chart).trimmed) \(ByteSize.binary(Int64(peak))) at most, \(ByteSize.binary(Int64(last))) last "
-            + "(one mark a minute)"
+            + "(one mark per minute)"
     }
 }

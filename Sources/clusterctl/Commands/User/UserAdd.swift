@@ -51,8 +51,8 @@ enum UserAdd: Command {
         session.console.warn("Send this link to \(user.name). It works once, for 7 days.")
         guard user.dashboard == nil else { return }
         session.console.warn(of: [
-            "the dashboard has no host name. Set one with 'clusterctl proxy update --dashboard-host HOST --dashboard-range CIDR', "
-                + "and put it in the place of DASHBOARD"
+            "the dashboard has no host name. Set one with 'clusterctl proxy update --dashboard-host HOST "
+                + "--dashboard-range CIDR', and replace DASHBOARD with it"
         ])
     }
 }

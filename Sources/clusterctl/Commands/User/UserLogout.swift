@@ -11,7 +11,8 @@ enum UserLogout: Command {
     static func run(_ arguments: Arguments, in session: Session) async throws {
         guard let token = try Destination.resolve(arguments, session.environment).token else {
             throw Failure(
-                "the present context is no login", hint: "Name one with --context. 'clusterctl context ls' lists them.")
+                "the current context is not a user login",
+                hint: "Name one with --context. 'clusterctl context ls' lists them.")
         }
         do {
             try await session.engine.call(

@@ -20,12 +20,12 @@ enum OperationWait {
             try await Task.sleep(for: interval)
             let all: [OperationSummary]
             do { all = try await list(in: session) } catch let error as EngineError where error.isTransient {
-                progress?.show(["no manager responds. The nodes go on"])
+                progress?.show(["no manager responds. The nodes continue the restore"])
                 continue
             } catch {
                 progress?.clear()
                 session.console.warn(of: [
-                    "this command cannot follow the operation any more, but the nodes go on with it"
+                    "this command cannot follow the operation any more, but the nodes continue it"
                 ])
                 throw error
             }
@@ -105,7 +105,7 @@ extension OperationSummary {
         let bytes = received.map { ByteSize.decimal($0) + total } ?? "preparing"
         let state =
             switch phase {
-            case .waiting: kind == "promotion" ? "waiting for the lease of \(source) to end" : "waiting for its turn"
+            case .waiting: kind == "promotion" ? "waiting for the lease of \(source) to expire" : "waiting for its turn"
             case .copying where kind == "undo": "looking for the previous data"
             case .copying: "copying to \(target), \(bytes)"
             case .stopping: "stopping \(tasks)"
@@ -131,7 +131,7 @@ extension OperationSummary {
         case "promotion": "\(subject) promoted on \(target)"
         case "recovery":
             "\(subject) restored on \(target)"
-                + (source == target ? ". Its previous data is kept, and 'clusterctl backup undo' brings it back" : "")
+                + (source == target ? ". Its previous data is kept, and 'clusterctl backup undo' restores it" : "")
         case "undo":
             "the restore of \(subject) on \(source) is undone. The restored data is set aside, or kept as a snapshot"
         default: "\(subject) is restored. Its state before that is kept as a snapshot"

@@ -60,7 +60,7 @@ struct VolumeRemoval {
     private mutating func add(_ volume: VolumeSummary, ownServices: Set<String>, isExternal: Bool) {
         let other = volume.usage?.services.first { !ownServices.contains($0) }.map { "the service \($0) uses it" }
         if let reason = volume.usage?.keptBecause ?? other
-            ?? (isExternal ? "it is external, or not the stack's own" : nil)
+            ?? (isExternal ? "it is external, or does not belong to the stack" : nil)
         {
             kept.append((volume, reason))
         } else {

@@ -17,9 +17,10 @@ extension Caller {
             let access: AccessPolicy.Access = use.isRead ? .read : .write
             guard !policy.allows(access, .key, key: use.key, isSingle: !use.isTree) else { continue }
             throw HTTPError(
-                .forbidden, "Permission denied: \(self) lacks \(access.rawValue) of key '\(use.key.prefix(200))'")
+                .forbidden,
+                "Permission denied: \(self) lacks \(access.rawValue) permission on key '\(use.key.prefix(200))'")
         }
         guard content.concernsCatalog, !policy.allows(.write, .catalog) else { return }
-        throw HTTPError(.forbidden, "Permission denied: \(self) lacks write of catalog")
+        throw HTTPError(.forbidden, "Permission denied: \(self) lacks write permission on catalog")
     }
 }

@@ -198,7 +198,7 @@ struct Caller: Sendable, Equatable {
         guard rights.reach == .possible, case .policy(let policy) = right, let need = rights.need,
             policy.allows(need.access, need.kind), !policy.allows(.admin, need.kind)
         else { return nil }
-        return "\(self) lacks admin of \(need.kind.rawValue)"
+        return "\(self) lacks admin permission on \(need.kind.rawValue)"
     }
 
     /// - Throws: `HTTPError` 403 for a call that goes beyond what the caller may.
@@ -215,7 +215,7 @@ struct Caller: Sendable, Equatable {
             if rights.scope == .byLabels, hasRuleWithLabels { return }
             throw HTTPError(
                 .forbidden,
-                "Permission denied: \(self) lacks \(need.access.rawValue) of \(need.kind.rawValue)"
+                "Permission denied: \(self) lacks \(need.access.rawValue) permission on \(need.kind.rawValue)"
                     + (need.key.map { " '\($0.prefix(200))'" } ?? "")
                     + (hasRuleWithLabels ? ". This call needs a rule without labels" : ""))
         }

@@ -118,7 +118,8 @@ struct ManagerConnector: DispatcherConnector {
                         return .refusalsAreOld
                     }
                 case .refusalsAreOld:
-                    throw NoManager(reasons: reasons + ["one accepts connections and is silent"], isCrowded: isCrowded)
+                    throw NoManager(
+                        reasons: reasons + ["one accepts connections and does not respond"], isCrowded: isCrowded)
                 case .overtaken(let place) where place < begun - 1: break
                 case .overtaken(let place) where !hasHadTurn && reached.contains(place):
                     hasHadTurn = true

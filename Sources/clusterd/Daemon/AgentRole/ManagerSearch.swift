@@ -45,8 +45,9 @@ final class ManagerSearch: Sendable {
         }
         guard let tried else { return nil }
         return
-            "no manager responds (asked: \(tried.isEmpty ? "none" : tried.joined(separator: ", "))). Containers keep "
-            + "running. If the managers have other addresses now, run 'clusterctl reconnect HOST' with the address of one"
+            "no manager responds (tried: \(tried.isEmpty ? "none" : tried.joined(separator: ", "))). "
+            + "Containers keep running. If the managers have other addresses now, run 'clusterctl reconnect HOST' "
+            + "with the address of one"
     }
 
     /// Called when none of the managers at `tried` responds.

@@ -134,7 +134,7 @@ struct StoredCluster: Sendable {
             do { return (try await images.importImages(from: folder, only: digests), damage) } catch
                 where damage != nil
             {
-                return (["no image is restored, because their list is damaged"], damage)
+                return (["no image is restored, because their list is corrupt"], damage)
             }
         }
     }

@@ -93,9 +93,10 @@ final class IdentityFile: Sendable {
 
     private var damaged: ConfigurationError {
         ConfigurationError(
-            "\(path) is damaged. It says which node of which cluster this is, and holds its keys. Restore the file from a copy. "
-                + "Without one, remove this node on a manager ('clusterctl node rm --force'), move the file and the folders "
-                + "manager-* beside it away, and join again. If you have edited the file, remove its member \"checksum\""
+            "\(path) is corrupt. It says which node of which cluster this is, and holds its keys. "
+                + "Restore the file from a copy. Without one, remove this node on a manager ('clusterctl node rm "
+                + "--force'), move the file and the directories manager-* beside it away, and join again. "
+                + "If you have edited the file, remove its field \"checksum\""
         )
     }
 

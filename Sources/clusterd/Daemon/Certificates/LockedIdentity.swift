@@ -43,7 +43,7 @@ struct LockedIdentity: Codable, Sendable {
     /// - Throws: `ConfigurationError` where the file is damaged, whatever the key.
     func open(with key: UnlockKey) throws -> NodeIdentity? {
         guard let salt = Digest.bytes(hex: salt), let box = Digest.bytes(hex: sealed), salt.count == 32 else {
-            throw ConfigurationError("the encrypted keys in identity.json are damaged. Restore the file from a backup")
+            throw ConfigurationError("the encrypted keys in identity.json are corrupt. Restore the file from a backup")
         }
         let keys: Keys
         do {

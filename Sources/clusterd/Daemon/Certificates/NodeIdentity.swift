@@ -131,7 +131,7 @@ extension NodeIdentity {
     /// - Throws: `ConfigurationError` where there are none.
     func openDataKeys() throws -> DataKeys {
         guard let keys = DataKeys(dataKeys) else {
-            throw ConfigurationError("the data keys in identity.json are damaged. Restore the file from a backup")
+            throw ConfigurationError("the data keys in identity.json are corrupt. Restore the file from a backup")
         }
         return keys
     }
@@ -150,8 +150,8 @@ extension NodeIdentity {
             return CurrentCredentials(credentials)
         } catch {
             throw ConfigurationError(
-                "the credentials in identity.json are damaged (\(error)). Restore the file from a backup, or remove it and join "
-                    + "again")
+                "the credentials in identity.json are corrupt (\(error)). "
+                    + "Restore the file from a backup, or remove it and join again")
         }
     }
 }

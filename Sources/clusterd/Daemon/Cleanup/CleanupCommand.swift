@@ -13,7 +13,7 @@ public enum CleanupCommand {
         Stop this node's containers and remove everything that clusterd created on the host: network interfaces,
         firewall rules, mounts, control groups, the name resolver and the files in the run directory.
 
-        The data directory stays: images, stopped containers and the node's place in its cluster. The next start of clusterd
+        The data directory stays: images, stopped containers and the node's cluster membership. The next start of clusterd
         continues from there. Stop the daemon first, and pass the flags that it was started with. Only these matter:
           --data-dir PATH, --run-dir PATH, --runtime NAME, --config FILE
 

@@ -85,7 +85,7 @@ struct HostLeftovers: Sendable {
             log.warning("removing the networks of a node that this host no longer is", ["node": node])
             attempt("the networks of node \(node)") { try network(of: node).removeNetwork() }
         }
-        attempt("the tasks of former nodes") { try NodeAgent.forgetTasks(in: dataDirectory) { $0 != own } }
+        attempt("the tasks of previous nodes") { try NodeAgent.forgetTasks(in: dataDirectory) { $0 != own } }
         // It may serve containers that are no tasks.
         if own == nil, try !BridgeConfiguration.hasSandboxes(in: runDirectory) { endResolver() }
     }
@@ -98,7 +98,7 @@ struct HostLeftovers: Sendable {
         for engine in engines.sorted() {
             attempt("the containers of engine \(engine)") {
                 let left = Cgroups.system.kill(below: "\(NodeEngine.cgroupRoot)/\(engine)")
-                guard left.isEmpty else { throw ConfigurationError("processes \(left) do not end") }
+                guard left.isEmpty else { throw ConfigurationError("processes \(left) do not exit") }
             }
         }
         endResolver()

@@ -6,7 +6,7 @@ import Synchronization
 struct SilentPeer: Error, CustomStringConvertible {
     let limit: Duration
 
-    var description: String { "no answer within \(limit)" }
+    var description: String { "no response within \(limit)" }
 }
 
 /// The kind of a frame's payload.

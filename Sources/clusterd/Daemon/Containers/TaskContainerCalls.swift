@@ -15,7 +15,7 @@ struct TaskContainerCalls: Sendable {
     }
 
     private static let forbidden = HTTPError(
-        .forbidden, "Permission denied: the right to reach the container has ended")
+        .forbidden, "Permission denied: access to the container was revoked or has expired")
 
     /// Adds the container routes to those of the cluster's state.
     func register(_ routes: [APIRoute], in router: inout Router) {

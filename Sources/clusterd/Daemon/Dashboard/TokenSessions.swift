@@ -69,7 +69,8 @@ struct TokenSessions: SessionKeeper {
 
     private func known() throws -> AccessTokens {
         guard let tokens = gate.tokens() else {
-            throw HTTPError(.serviceUnavailable, "this node is no manager, or is still starting. Use another manager")
+            throw HTTPError(
+                .serviceUnavailable, "this node is not a manager, or is still starting. Use another manager")
         }
         return tokens
     }
@@ -84,7 +85,7 @@ struct TokenSessions: SessionKeeper {
         let response = try await gate.respond(to: request)
         guard response.status.isSuccess else {
             let message = try? await response.decode([String: String].self)["message"]
-            throw HTTPError(response.status, message ?? "the leader answers \(response.status)")
+            throw HTTPError(response.status, message ?? "the leader responds with status \(response.status)")
         }
         return response
     }

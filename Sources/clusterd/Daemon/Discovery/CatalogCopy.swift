@@ -196,7 +196,7 @@ final class CatalogCopy: LeaderContact {
             }
         }
         guard let head, batches == head.batches else {
-            throw HTTPError(.badGateway, "the manager's answer about the catalog is cut short")
+            throw HTTPError(.badGateway, "the manager's catalog response is truncated")
         }
         try Task.checkCancellation()
         if let queries {

@@ -57,7 +57,7 @@ struct CatalogFile: Sendable {
         let format = try file.integer(UInt32.self)
         let checksum = try file.integer(UInt32.self)
         guard format == Self.format, checksum == CRC32C.checksum(file.rest) else {
-            throw ConfigurationError("\(path) is damaged, or is from a later version")
+            throw ConfigurationError("\(path) is corrupt, or is from a later version")
         }
         var plain = ByteReader(try PackedFrames.unpack(Array(file.rest)))
         let head = try JSON.decode(Head.self, from: Array(try plain.data()))

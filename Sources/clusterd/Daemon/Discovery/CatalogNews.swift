@@ -80,7 +80,7 @@ struct FrameReader {
             var reader = ByteReader(bytes[start...])
             let length = Int(try reader.integer(UInt32.self))
             guard length <= limit else {
-                throw HTTPError(.badGateway, "the manager's answer has a frame of \(length) bytes")
+                throw HTTPError(.badGateway, "the manager's response has a frame of \(length) bytes")
             }
             guard bytes.count - start - 4 >= length else { break }
             payloads.append(Array(bytes[start + 4..<start + 4 + length]))

@@ -166,7 +166,7 @@ final class DiscoveryNode: Sendable {
                 // Never left to the state: it may have a token that is not known here yet.
                 throw known.tokens.count == known.userCount
                     ? DiscoveryAPI.withoutTokens
-                    : HTTPError(.forbidden, "Permission denied: a token with admin of cluster is needed")
+                    : HTTPError(.forbidden, "Permission denied: a token with admin permission on cluster is needed")
             }
             guard let caller else { return await respond(to: request, isAdmitted: false) }
             if catalogAPI.isOpenToAll(request) { return await respond(to: request) }

@@ -95,6 +95,6 @@ final class ManagerReach: Sendable {
 
     private static let formerVersion = HTTPError(
         .internalServerError,
-        "No cluster leader: the managers run a version of clusterd that does not answer workers. Use a manager, or upgrade them."
+        "No cluster leader: the managers run a version of clusterd that does not serve workers. Use a manager, or upgrade them."
     )
 }

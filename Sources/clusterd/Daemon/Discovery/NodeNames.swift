@@ -22,7 +22,7 @@ actor NodeNames {
         } catch {
             try? ServiceDomain.publish(nil, in: runDirectory)
             problem =
-                "DNS queries for services are not answered: \(error). Use --dns-addr to choose another address or off"
+                "DNS queries for services are not served: \(error). Use --dns-addr to choose another address or off"
             log.warning(
                 "cannot answer DNS queries for services", ["error": "\(error)", "next": "--dns-addr IP:PORT, or off"])
         }

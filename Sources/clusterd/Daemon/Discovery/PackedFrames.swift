@@ -69,6 +69,6 @@ enum PackedFrames {
 
     private static func failure(_ archive: OpaquePointer?) -> HTTPError {
         let reason = archive.flatMap { archive_error_string($0) }.map { String(cString: $0) } ?? "out of memory"
-        return HTTPError(.badGateway, "the compressed catalog is damaged: \(reason)")
+        return HTTPError(.badGateway, "the compressed catalog is corrupt: \(reason)")
     }
 }

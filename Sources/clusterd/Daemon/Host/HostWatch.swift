@@ -57,7 +57,7 @@ actor HostWatch {
         var report = Report(conditions: tracker.conditions)
         if forecast.isFilling, !report.hasFullDisk {
             report.forecast =
-                "the disk of \(directory) will be full within a day or two at its present rate. \(HostFault.freeSpace)"
+                "the disk of \(directory) will be full within a day or two at its current rate. \(HostFault.freeSpace)"
         }
         guard report != current else { return }
         current = report

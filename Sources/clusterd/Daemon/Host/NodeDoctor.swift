@@ -156,7 +156,7 @@ final class NodeDoctor: Sendable {
         }
         if (try? await node.agent.engine.resolver.status()) == nil {
             report.add(
-                .error, .names, "the process that resolves names for containers does not answer", advice: readLog)
+                .error, .names, "the process that resolves names for containers does not respond", advice: readLog)
         }
         report.checkForwarding()
         do {

@@ -18,7 +18,7 @@ enum EngineID {
         }
         let text = try Files.readText(path, limit: 64).prefix { !$0.isWhitespace }
         guard !text.isEmpty, text.utf8.allSatisfy({ $0.isDigit || $0.isLowercaseLetter }) else {
-            throw ConfigurationError("\(path) is damaged: it must contain letters and digits. Restore or remove it")
+            throw ConfigurationError("\(path) is corrupt: it must contain letters and digits. Restore or remove it")
         }
         return String(text)
     }

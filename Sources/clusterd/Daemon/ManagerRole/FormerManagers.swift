@@ -35,8 +35,8 @@ struct FormerManagers: Codable, Sendable {
             let found = try? JSON.decode(FormerManagers.self, from: bytes)
         else {
             throw ConfigurationError(
-                "\(path) is damaged. It lists the managers that --force-new-cluster has dropped. Make sure that none of them "
-                    + "comes back without 'clusterctl leave --force', then remove the file")
+                "\(path) is corrupt. It lists the managers that --force-new-cluster has dropped. "
+                    + "Make sure that none of them comes back without 'clusterctl leave --force', then remove the file")
         }
         guard found.format <= currentFormat else {
             throw ConfigurationError(

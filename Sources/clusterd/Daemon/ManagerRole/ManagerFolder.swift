@@ -73,7 +73,7 @@ struct ManagerFolder: Sendable {
     /// - Throws: `ConfigurationError` that names the damaged file and says what to do.
     nonisolated(nonsending) func opening<T>(_ body: () async throws -> T) async throws -> T {
         do { return try await body() } catch let error as RaftError where error.code == .corrupted {
-            throw refusal("the state of this manager in \(path)/raft is damaged: \(error.message)")
+            throw refusal("the state of this manager in \(path)/raft is corrupt: \(error.message)")
         }
     }
 
@@ -148,8 +148,8 @@ struct ManagerFolder: Sendable {
         guard let folder = folders.sorted().first(where: { Files.exists(vote(in: $0)) }) else { return }
         throw HTTPError(
             .conflict,
-            "\(folder) has the state of a cluster, but \(dataDirectory)/identity.json is missing. To bring that cluster back, "
-                + "restore the file from a copy, or run 'clusterctl manager restore' with a backup. To make a new cluster, move "
-                + "the folder away first.")
+            "\(folder) has the state of a cluster, but \(dataDirectory)/identity.json is missing. "
+                + "To bring that cluster back, restore the file from a copy, or run 'clusterctl manager restore' with "
+                + "a backup. To make a new cluster, move the directory away first.")
     }
 }

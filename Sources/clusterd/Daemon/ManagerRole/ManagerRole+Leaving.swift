@@ -87,8 +87,9 @@ extension ManagerRole {
         }
         if raft.status.isOutdated {
             info.error =
-                "The disk of this manager is older than before. It does not vote, and gets the present state once a majority of "
-                + "the other managers is reachable. If they are lost for good, run 'docker swarm init --force-new-cluster' here."
+                "The disk of this manager is older than before. "
+                + "It does not vote, and gets the current state once a majority of the other managers is "
+                + "reachable. If they are lost for good, run 'docker swarm init --force-new-cluster' here."
         }
         if let failure = raft.status.failure { info.error = "\(failure)" }
         if let divergence = raft.status.divergence {

@@ -92,7 +92,7 @@ struct JoinClient: Sendable {
                 isAccepted = true
                 return (channel, address, answer)
             case .complete, nil:
-                throw HTTPError(.badGateway, "the manager closed the connection before it answered")
+                throw HTTPError(.badGateway, "the manager closed the connection before it responded")
             }
         }
         throw HTTPError(.badGateway, "the cluster has no stable leader at the moment. Try again")

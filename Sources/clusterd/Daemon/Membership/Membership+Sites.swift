@@ -36,7 +36,8 @@ extension Membership {
         guard isDecided else {
             throw HTTPError(
                 .gatewayTimeout,
-                "no manager answers through WireGuard. \(SiteTunnels.advice(port: environment.configuration.sitePort))")
+                "no manager responds through WireGuard. \(SiteTunnels.advice(port: environment.configuration.sitePort))"
+            )
         }
     }
 }

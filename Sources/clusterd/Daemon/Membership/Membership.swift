@@ -197,7 +197,7 @@ actor Membership {
         guard !manager.isAlone else { return }
         do {
             let deadline = time.monotonic + Limits.stepDown
-            let late = HTTPError(.gatewayTimeout, "the leader does not answer within \(Limits.stepDown)")
+            let late = HTTPError(.gatewayTimeout, "the leader does not respond within \(Limits.stepDown)")
             try await withTimeLimit(Limits.stepDown, on: time, orThrow: late) { try await manager.requestDemotion() }
             let rest = deadline - time.monotonic
             guard try await time.poll(every: Limits.stepDownLook, within: rest, until: { self.manager == nil }) else {

@@ -163,11 +163,11 @@ struct BuildKitTests {
 
     @Test func limitedCallerCannotBuildOnAnotherNetwork() async throws {
         var headers = HTTPHeaders()
-        headers[ReachLimit.field] = "token ci lacks admin of image"
+        headers[ReachLimit.field] = "token ci lacks admin permission on image"
         try await with(["Dockerfile": Self.base + "RUN true"], headers: headers) { _, client in
             for mode in ["host", "container:web"] {
                 let error = try await client.build(["force-network-mode": mode]).error
-                #expect(error?.message.contains("lacks admin of image") == true, "\(mode)")
+                #expect(error?.message.contains("lacks admin permission on image") == true, "\(mode)")
             }
             #expect(try await client.build().error == nil)
         }

@@ -24,7 +24,7 @@ extension ImagePullTests {
         }
         try await withStore { store, _ in
             let message = await failure { try await pull("web:1", into: store) }
-            #expect(message.contains("layer 20 of 20 of \(registry.host)/web:1 arrived damaged"), "\(message)")
+            #expect(message.contains("layer 20 of 20 of \(registry.host)/web:1 arrived corrupted"), "\(message)")
             #expect(await store.list().isEmpty)
             let before = registry.requests("/blobs/").count
             let whole = try await pull("web:1", into: store)
@@ -48,7 +48,7 @@ extension ImagePullTests {
             let image = try await pull("padded:1", into: store)
             #expect(image.layers.count == 1)
             let message = await failure { try await pull("longer:1", into: store) }
-            #expect(message.contains("arrived damaged"), "\(message)")
+            #expect(message.contains("arrived corrupted"), "\(message)")
             #expect(await store.list().count == 1)
         }
     }

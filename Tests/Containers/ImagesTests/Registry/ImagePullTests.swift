@@ -207,7 +207,8 @@ struct ImagePullTests {
             #expect(
                 events.withLock { $0.first }
                     == .notice(
-                        "Waiting 5 s before the next try: \(registry.host) answers slow down, please (HTTP status 429)")
+                        "Waiting 5 s before the next try: \(registry.host) responds: slow down, please (HTTP status 429)"
+                    )
             )
         }
     }

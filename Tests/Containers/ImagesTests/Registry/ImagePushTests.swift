@@ -170,7 +170,7 @@ struct ImagePushTests {
             } catch {
                 let text = "\(error)"
                 #expect(
-                    text.contains("cannot be pushed to team/web: registry \(registry.host) answers: requested access"),
+                    text.contains("cannot be pushed to team/web: registry \(registry.host) responds: requested access"),
                     "\(text)")
                 #expect(
                     text.hasSuffix(

@@ -96,7 +96,7 @@ import Testing
         #expect(choice.registryFails(Self.refusal) == .init(digest: "ours"))
         #expect(choice.registryFails(ImageError(.unavailable, "no network")) == .init(digest: "ours"))
         let late = choice.registryFails(SilentRegistries.Timeout(domain: "docker.io", limit: .seconds(4)))
-        #expect(late.digest == "ours" && late.warning?.hasPrefix("docker.io does not answer") == true)
+        #expect(late.digest == "ours" && late.warning?.hasPrefix("docker.io does not respond") == true)
         var busy = ImageError(.unavailable, "HTTP status 429")
         busy.isRegistryBusy = true
         #expect(choice.registryFails(busy).warning?.hasPrefix("HTTP status 429, so") == true)

@@ -119,7 +119,7 @@ import Testing
         let silent = await Self.run(loop) {
             ($0.udp, $0.timeout) = (place, .milliseconds(100))
         }
-        #expect(silent.status == .critical && silent.output.contains("no answer within 100ms"))
+        #expect(silent.status == .critical && silent.output.contains("no response within 100ms"))
         let number = descriptor.rawValue
         let watch = try loop.watch(number, for: .readable) { _ in
             var sender = sockaddr_storage()

@@ -114,7 +114,7 @@ import Testing
         try cluster.world.add("batch", replicas: 2, labels: [PlacementLabels.priority: "1"], memory: 6)
         try cluster.world.settle()
         let tasks = cluster.world.running("batch")
-        #expect(try cluster.drill().reason?.hasPrefix("no node has free room for the copy of shop_db") == true)
+        #expect(try cluster.drill().reason?.hasPrefix("no node has enough capacity for the copy of shop_db") == true)
         #expect(tasks.count == 2 && cluster.world.running("batch") == tasks)
     }
 

@@ -44,7 +44,7 @@ import Testing
         cluster.storage.state.withLock { $0.sizes = [Self.folder: Self.large] }
         try await cluster.run()
         let message =
-            "the folder \(Self.folder) on node1 is left out of backups: it has more than 20 GB. Give the service app the label "
+            "the directory \(Self.folder) on node1 is left out of backups: it has more than 20 GB. Give the service app the label "
             + "martlet.backup=true to save it, or martlet.backup.exclude=/media"
         #expect(cluster.savedNames == ["data"] && cluster.last?.isComplete == false && cluster.last?.failures == [])
         #expect(cluster.last?.leftOut == [message] && cluster.listing.warnings == [message])

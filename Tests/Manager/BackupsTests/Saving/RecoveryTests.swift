@@ -57,7 +57,7 @@ import Testing
         try await cluster.recover(on: "node2")
         try cluster.finishOperation(error: "the disk is full")
         #expect(
-            cluster.listing.warnings.last?.hasSuffix("node2: the disk is full. It is tried again in a minute") == true)
+            cluster.listing.warnings.last?.hasSuffix("node2: the disk is full. It is retried in a minute") == true)
         try cluster.join("other")
         cluster.world.elapsed += RecoveryPlanner.Limits.retry
         try cluster.world.settle()

@@ -25,7 +25,7 @@ import Testing
             let report = try answer.decode(PlacementReport.self)
             #expect(report.tasks.map(\.name) == ["web.1"] && report.tasks.first?.node == "n1")
             let reasons = Dictionary(report.nodes.map { ($0.node, $0.reasons) }) { first, _ in first }
-            let short = "1024 MB of memory short (asks 9216 MB, free 8192 MB)"
+            let short = "1024 MB of memory short (needs 9216 MB, free 8192 MB)"
             #expect(
                 reasons == [
                     "n1": ["node.id is 'n1', not 'n2'", short], "n2": [short],
@@ -57,8 +57,8 @@ import Testing
             try await api.cluster.change(Service.self, "web") { $0.spec.labels = [ScaleLabel.max: "3"] }
             try await api.cluster.addTask("t1", node: "n1")
             let explanation = try PlacementExplanation(try AccessView(api.cluster.snapshot, tokenID: nil), "web")
-            let report = try explanation.report(scalingNotes: ["web": "no figures of q", "db": "as scheduled"])
-            #expect(report.sections.dropFirst() == [.init("Automatic scaling", ["no figures of q"])])
+            let report = try explanation.report(scalingNotes: ["web": "no metrics for q", "db": "as scheduled"])
+            #expect(report.sections.dropFirst() == [.init("Automatic scaling", ["no metrics for q"])])
             #expect(
                 report.nodes.first { $0.node == "n1" }?.reasons == [
                     "1 task of the service", "memory 256 MB + 256 MB of 8192 MB", "1 task in all",

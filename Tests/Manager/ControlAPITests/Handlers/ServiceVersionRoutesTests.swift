@@ -79,7 +79,7 @@ import Testing
             let late = try await api.call(.post, path, query: seen + [("to", "2")])
             #expect(late.status == 500 && late.text.contains("out of sequence"))
             for (number, status, text) in [
-                ("9", 404, "Versions 1 to 5 are kept"), ("5", 400, "present one"), ("x", 400, "number"),
+                ("9", 404, "Versions 1 to 5 are kept"), ("5", 400, "current version"), ("x", 400, "number"),
             ] {
                 let refused = try await api.call(.post, path, query: api.version(ofService: id) + [("to", number)])
                 #expect(refused.status == status && refused.text.contains(text), "\(refused.text)")

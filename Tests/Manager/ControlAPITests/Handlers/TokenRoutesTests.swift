@@ -66,7 +66,7 @@ import Testing
     @Test(arguments: [
         (
             #"{"rules":[{"kind":"*","access":"write","label":["team=web"]}]}"#,
-            "no member 'label'. Did you mean 'labels'?"
+            "no field 'label'. Did you mean 'labels'?"
         ),
         (#"{"rules":[{"kind":"key","access":"write","Prefx":""}]}"#, "Did you mean 'prefix'?"),
         (#"{"rules":[{"kind":"key","acess":"write"}]}"#, "Did you mean 'access'?"),

@@ -82,7 +82,7 @@ import Testing
             outcome.overloads
                 == (isReserved ? [] : ["the tasks of node2 would need 10 GB of memory, and it has 8192 MB"]))
         let warning =
-            "the other nodes could not carry the loss of node1 or node2. Run 'clusterctl capacity' for details"
+            "the other nodes could not absorb the loss of node1 or node2. Run 'clusterctl capacity' for details"
         #expect(survey(cluster).briefReport().warnings == [warning] && survey(cluster).report().warnings == [warning])
     }
 

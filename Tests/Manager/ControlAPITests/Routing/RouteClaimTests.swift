@@ -91,7 +91,8 @@ import Testing
         let status = try #require(world.snapshot.get(Service.self, "red")?.updateStatus)
         #expect(served(world) == ["shared.test": isTaken ? "blue" : "red"])
         #expect(
-            (status.message?.contains("cannot return: the route shared.test is in use by another") == true) == isTaken)
+            (status.message?.contains("cannot be restored: the route shared.test is in use by another") == true)
+                == isTaken)
     }
 
     @Test func automaticRollbackDoesNotServeAHostThatWasDenied() throws {

@@ -36,12 +36,12 @@ import Testing
         var scalers: [String: Autoscaler] = [:]
         await loop.look(&scalers)
         #expect(cluster.snapshot.get(Service.self, "web")?.spec.replicas == 2, "nothing is known yet")
-        #expect(loop.usage.figures.notes == ["web": "no figures of CPU"])
+        #expect(loop.usage.figures.notes == ["web": "no metrics for CPU"])
         report(150, of: 2, to: loop.usage)
         await loop.look(&scalers)
         let service = try #require(cluster.snapshot.get(Service.self, "web"))
         #expect(service.spec.replicas == 3)
-        #expect(service.scaling?.decisions.map(\.reason) == ["CPU at 75%, wanted are 50%"])
+        #expect(service.scaling?.decisions.map(\.reason) == ["CPU at 75%, the target is 50%"])
         #expect(service.scaling?.decisions.first?.from == 2 && service.specBase == ObjectVersion())
     }
 

@@ -66,7 +66,7 @@ struct DataGuardTests {
         var message: String?
         do { try add("second", second, to: &test) } catch { message = "\(error)" }
         #expect(
-            message?.hasPrefix("second and shop_db would run the same program on the folder /srv/db") ?? false
+            message?.hasPrefix("second and shop_db would run the same program on the directory /srv/db") ?? false
                 == isRefused)
         let isOtherStack = second.stack != nil && second.stack != "shop"
         #expect((message?.contains("'clusterctl stack deploy shop'") == true) == (isRefused && isOtherStack))
@@ -123,7 +123,8 @@ struct DataGuardTests {
             }
         }
         try add("shop")
-        #expect(#expect(throws: Refusal.self) { try add("other") }?.description.contains("the folder /srv/db,") == true)
+        #expect(
+            #expect(throws: Refusal.self) { try add("other") }?.description.contains("the directory /srv/db,") == true)
     }
 
     @Test func stoppedDatabaseCountsAndServicesThatShareAlreadyCanBeUpdated() throws {
@@ -178,7 +179,7 @@ struct DataGuardTests {
         try test.add("db", ["/srv/db:/data"])
         try test.add("new", ["/srv/new:/data"])
         try test.settle()
-        #expect(test.world.waits("db").first?.contains("node3 is down, and may have that folder") == true)
+        #expect(test.world.waits("db").first?.contains("node3 is down, and may have that directory") == true)
         try test.world.bind("new", to: "node1", allowsEmpty: true)
         try test.settle()
         #expect(test.world.nodes("new") == ["node1"])

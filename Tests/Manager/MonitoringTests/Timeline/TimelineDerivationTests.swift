@@ -165,7 +165,7 @@ import Testing
             records.map(\.entry.text) == [
                 "The alert service-degraded was raised: 0 of 1 run.",
                 "The alert service-degraded became critical: 0 of 1 run.",
-                "The alert service-degraded about web has ended.",
+                "The alert service-degraded about web is resolved.",
             ])
         #expect(records.allSatisfy { $0.audience.labels == TimelineWorld.labels })
     }

@@ -69,7 +69,7 @@ struct AutoscalerTests {
         world.pass(.seconds(600), load: 200)
         world.pass(.seconds(10), load: 1500)
         #expect(world.replicas == 6, "at most 4 more, or twice as many")
-        #expect(world.reasons == ["CPU at 375%, wanted are 50%"])
+        #expect(world.reasons == ["CPU at 375%, the target is 50%"])
         world.pass(.seconds(20), load: 1500)
         #expect(world.replicas == 15)
         world.pass(.seconds(290), load: 200)
@@ -132,7 +132,7 @@ struct AutoscalerTests {
             .init(
                 replicas: 20, usage: Array(repeating: TaskUsage(milliCPUs: 400, memory: 0), count: 20), now: world.now,
                 monotonic: world.elapsed))
-        #expect(verdict == .stay("CPU at 200%, wanted are 50%, but the upper bound is 20"))
+        #expect(verdict == .stay("CPU at 200%, the target is 50%, but the upper bound is 20"))
     }
 
     /// As with Kubernetes: its labels would bring it back at once.
@@ -189,11 +189,11 @@ struct AutoscalerTests {
                     usage: (0..<4).map { _ in TaskUsage(milliCPUs: milliCPUs, memory: 0, metric: metric) },
                     now: world.now, monotonic: .seconds(elapsed)))
         }
-        #expect(decide(20, 30, at: 0) == .change(to: 6, because: "requests at 30 for each task, wanted are 20"))
-        #expect(decide(150, 1, at: 10) == .change(to: 6, because: "CPU at 75%, wanted are 50%"))
+        #expect(decide(20, 30, at: 0) == .change(to: 6, because: "requests at 30 per task, the target is 20"))
+        #expect(decide(150, 1, at: 10) == .change(to: 6, because: "CPU at 75%, the target is 50%"))
         // Without the metric nobody knows whether fewer would do.
         for elapsed in stride(from: 20, to: 2000, by: 10) {
-            #expect(decide(10, nil, at: elapsed) == .stay("no figures of requests"))
+            #expect(decide(10, nil, at: elapsed) == .stay("no metrics for requests"))
         }
     }
 

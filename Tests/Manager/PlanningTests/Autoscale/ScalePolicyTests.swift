@@ -34,7 +34,7 @@ struct ScalePolicyTests {
         (["cpu": "70%", "max": "3"], "martlet.scale.cpu needs CPUs that are reserved"),
         (["memory": "70%", "max": "3"], "martlet.scale.memory needs memory"),
         (["metric": "x", "metric.target": "1", "max": "3"], "http://:9100/metrics#requests_in_flight"),
-        (["metric": "http://:80/#x", "max": "3"], "martlet.scale.metric.target must be how much of x"),
+        (["metric": "http://:80/#x", "max": "3"], "martlet.scale.metric.target must be the target value of x"),
         (["metric": "http://:80/#x", "metric.target": "-1", "max": "3"], "martlet.scale.metric.target"),
         (["metric.target": "1", "max": "3", "schedule": "@daily=1"], "needs the label martlet.scale.metric"),
         (["schedule": "@daily"], "'@daily' must be a time and a number"), (["schedule": ";"], "1 to 32 entries"),

@@ -118,7 +118,7 @@ import Testing
         let named = explanation.sections.first { $0.title.hasPrefix("Tasks that could move") }
         #expect(named?.lines.count == 1 && named?.lines.first?.hasSuffix("from node1 to node2") == true)
         let planned = try begin(&world)
-        #expect(planned.map(\.reason) == ["makes room for queue.1"])
+        #expect(planned.map(\.reason) == ["frees capacity for queue.1"])
         try world.settle()
         #expect(world.spread("queue") == ["node1": 1])
         #expect(world.running("web").count == 2)

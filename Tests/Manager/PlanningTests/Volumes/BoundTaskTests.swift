@@ -19,7 +19,7 @@ import Testing
         #expect(world.snapshot.tasks(ofService: "db").map(\.id) == [task.id])
         #expect(
             world.waits("db") == [
-                "waiting for volume data on node node2: the node is down. Bring it back, or give the data up with "
+                "waiting for volume data on node node2: the node is down. Bring it back, or abandon the data with "
                     + "'clusterctl volume release db.1'"
             ])
         try world.restart("node2")

@@ -74,7 +74,7 @@ struct CopyGateTests {
         worker.spec.taskTemplate.containerSpec?.mounts = FolderWorld.mounts(["data:/data"])
         let change = try #require(DataChange.all(of: worker.example(slot: 1), test.world.snapshot).first)
         #expect(change.outcome == .undecided)
-        #expect(change.refusal.contains("worker.1 has gone on writing to the previous place"))
+        #expect(change.refusal.contains("worker.1 has continued to write to the previous location"))
     }
 
     @Test func taskThatItsNodeRejectsStopsNoWriter() throws {

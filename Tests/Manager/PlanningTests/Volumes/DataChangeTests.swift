@@ -90,7 +90,7 @@ struct DataChangeTests {
         var test = try running(with: "/srv/db")
         try choose(VolumeReplacement(of: "/srv/db", by: "/srv/db/new", copies: true), &test)
         let refusal = #expect(throws: Refusal.self) { try check(test, ["/srv/db/new:/data"]).check() }
-        #expect(refusal?.description.contains("because one of the folders contains the other") == true)
+        #expect(refusal?.description.contains("because one of the directories contains the other") == true)
     }
 
     @Test func globalServiceIsToldThatNothingIsCopied() throws {

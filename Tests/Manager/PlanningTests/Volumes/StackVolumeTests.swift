@@ -356,6 +356,6 @@ import Testing
         let world = try FolderWorld().world
         let service = check(FolderWorld.mounts([mount])[0], in: world).service
         let plan = UpdateRehearsal(service, after: nil, in: world.snapshot, at: world.now).plan()
-        #expect(plan.steps.map { $0.reason?.hasSuffix("which one has /srv/db") == true } == [isOpen])
+        #expect(plan.steps.map { $0.reason?.hasSuffix("which node has /srv/db") == true } == [isOpen])
     }
 }

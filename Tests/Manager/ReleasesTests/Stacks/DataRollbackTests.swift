@@ -132,8 +132,9 @@ import Testing
         let release = world.snapshot.releases(of: "shop")[2]
         try world.stepRollback(release)
         let service = try #require(world.snapshot.get(Service.self, "shop_db"))
-        #expect(refusal { try world.commit { try $0.noteRemoval(of: service) } }.contains("Wait for its end"))
-        #expect(refusal { try world.commit { _ = try $0.forget(stack: "shop") } }.contains("Wait for its end"))
+        #expect(refusal { try world.commit { try $0.noteRemoval(of: service) } }.contains("Wait until it has finished"))
+        #expect(
+            refusal { try world.commit { _ = try $0.forget(stack: "shop") } }.contains("Wait until it has finished"))
         try world.commit { try $0.end($0.snapshot.releases(of: "shop")[2], as: .failed, failure: "a disk is full") }
         #expect(refusal { try world.snapshot.refuseMixedData(in: "shop") }.contains("only a part of the data"))
         try world.change(Service.self, "shop_db") { $0.spec.isStopped = false }

@@ -136,7 +136,7 @@ import Testing
         }
         #expect(
             api.snapshot.all(NewerImages.self).map(\.problem) == [
-                "its registry was not asked, because no node that is up has the image"
+                "its registry was not queried, because no node that is up has the image"
             ])
     }
 }

@@ -188,7 +188,7 @@ import Testing
             }
             try AccessView(cluster.snapshot, tokenID: "ci").checkRight(toDataOf: "shop")
         }
-        #expect(refusal { try check([.service]) }.contains("token ci lacks write of a volume"))
+        #expect(refusal { try check([.service]) }.contains("token ci lacks write permission on a volume"))
         #expect(refusal { try check([.service, .volume]) } == "accepted")
     }
 

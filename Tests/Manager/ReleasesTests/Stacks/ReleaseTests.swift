@@ -196,7 +196,8 @@ import Testing
         try await cluster.deploy(file(1))
         let preview = StackSettings.Preview(parent: "other", branch: "x", expiresAt: start)
         #expect(
-            await refusal { try await engine.editSettings(of: "shop") { $0.preview = preview } }.contains("no preview"))
+            await refusal { try await engine.editSettings(of: "shop") { $0.preview = preview } }.contains(
+                "not a preview"))
         var upstream = StackSettings.Upstream(
             url: "https://git:word@git.example/a@b", intervalSeconds: 60, token: "mt-1")
         try await engine.editSettings(of: "shop") { $0.upstream = upstream }

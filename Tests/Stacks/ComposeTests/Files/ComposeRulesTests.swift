@@ -103,7 +103,7 @@ struct ComposeRulesTests {
         files.variables = ["COMPOSE_FILE": "compose.yaml;docker-compose.yml", "COMPOSE_PATH_SEPARATOR": ";"]
         #expect(try files.project([]).services == ["a", "c"])
         #expect(try files.project(["sub/d.yaml"]).services == ["d"])
-        #expect(ProjectFiles([:]).problem([]).hasPrefix("there is no compose.yaml in this folder"))
+        #expect(ProjectFiles([:]).problem([]).hasPrefix("there is no compose.yaml in this directory"))
     }
 
     @Test(arguments: ["1.10", "0755", "true", "null", "no", "1e3"])
@@ -144,7 +144,7 @@ struct ComposeRulesTests {
         let stack = try ProjectFiles(["compose.yaml": "services:\n" + services]).stack()
         #expect(
             Notice.summary(of: stack.notices) == [
-                "compose.yaml:2: the variable U has no value, so that nothing stands for it "
+                "compose.yaml:2: the variable U has no value, so it becomes empty "
                     + "(also compose.yaml:3, compose.yaml:4, compose.yaml:5 and 2 more)",
                 "compose.yaml:2: service s1, attach: for 'docker compose up' only "
                     + "(also service s2, service s3, service s4 and 2 more)",

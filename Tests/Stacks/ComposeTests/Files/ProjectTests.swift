@@ -201,7 +201,7 @@ struct ProjectTests {
         ),
         (
             "services: {web: {image: a, depends_on: [web]}}",
-            "compose.yaml:1: services depend on each other in a circle: web"
+            "compose.yaml:1: services depend on each other in a cycle: web"
         ),
     ])
     func errorsNameFileAndLine(text: String, problem: String) {

@@ -112,7 +112,7 @@ extension JSONScalar where Self: BinaryFloatingPoint & CustomStringConvertible {
     func write(to text: inout JSONText) throws {
         guard isFinite else {
             throw EncodingError.invalidValue(
-                self, .init(codingPath: [], debugDescription: "JSON has no word for \(self)"))
+                self, .init(codingPath: [], debugDescription: "JSON cannot represent \(self)"))
         }
         let digits = description
         text.append(verbatim: digits.hasSuffix(".0") ? String(digits.dropLast(2)) : digits)

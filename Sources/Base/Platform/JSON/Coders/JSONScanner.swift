@@ -99,7 +99,7 @@ struct JSONScanner {
             if byte >= 0x80 { isASCII = false }
             if byte == UInt8(ascii: "\"") {
                 guard kind == .string && isASCII || JSONEscapes.text(text[start..<index]) != nil else {
-                    throw Failure(reason: "a string that is no text", position: start)
+                    throw Failure(reason: "a string that is not valid text", position: start)
                 }
                 add(kind, start, index)
                 position = index + 1
@@ -112,7 +112,7 @@ struct JSONScanner {
             }
             index += 1
         }
-        throw Failure(reason: "a string without an end", position: position)
+        throw Failure(reason: "an unterminated string", position: position)
     }
 
     private mutating func word(_ word: StaticString, _ text: [UInt8]) throws(Failure) {

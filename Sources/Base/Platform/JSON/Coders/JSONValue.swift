@@ -150,7 +150,7 @@ private struct JSONObject<Key: CodingKey>: KeyedDecodingContainerProtocol {
     private func member(_ key: some CodingKey) throws -> JSONValue {
         if let found = find(key.stringValue) { return found }
         throw DecodingError.keyNotFound(
-            key, .init(codingPath: codingPath, debugDescription: "no member \(key.stringValue)"))
+            key, .init(codingPath: codingPath, debugDescription: "no field \(key.stringValue)"))
     }
 
     /// Nil where the member is absent or null.

@@ -56,8 +56,8 @@ struct BlobDownload: Sendable {
             guard finished.digest == digest else {
                 throw ImageError(
                     .corrupt,
-                    "\(subject) arrived damaged: its digest is \(finished.digest), not \(digest). Pull again; if it stays so, "
-                        + "the image must be pushed again")
+                    "\(subject) arrived corrupted: its digest is \(finished.digest), not \(digest). "
+                        + "Pull again; if the error persists, the image must be pushed again")
             }
             try content.commit(finished)
         }

@@ -82,7 +82,7 @@ public struct ContentCopy: Sendable {
         }
         if let own { return own }
         let found = try await find(digest, digest).manifest(name.with(digest: digest))
-        guard digest.names(found.bytes) else { throw ImageError(.corrupt, "the manifest \(digest) arrived damaged") }
+        guard digest.names(found.bytes) else { throw ImageError(.corrupt, "the manifest \(digest) arrived corrupted") }
         _ = try await runOnThread(named: "manifest") { try content.write(found.bytes, as: digest.algorithm) }
         return found.bytes
     }

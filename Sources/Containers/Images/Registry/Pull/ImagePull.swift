@@ -99,7 +99,7 @@ public struct ImagePull: Sendable {
     private func fetch(_ reference: ImageReference) async throws -> FetchedManifest {
         let found = try await source.manifest(reference)
         guard reference.digest == nil || reference.digest == found.digest else {
-            throw ImageError(.corrupt, "the manifest of \(reference) arrived damaged: its digest is \(found.digest)")
+            throw ImageError(.corrupt, "the manifest of \(reference) arrived corrupted: its digest is \(found.digest)")
         }
         return found
     }
@@ -110,7 +110,7 @@ public struct ImagePull: Sendable {
             throw ImageError(error.code, "\(reference) cannot be pulled", cause: error)
         }
         if let type = manifest.config.mediaType, !MediaType.configurations.contains(type) {
-            throw ImageError(.unsupported, "\(reference) is no container image, but \(type.prefix(100))")
+            throw ImageError(.unsupported, "\(reference) is not a container image, but \(type.prefix(100))")
         }
         return manifest
     }

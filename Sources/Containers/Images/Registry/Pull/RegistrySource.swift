@@ -23,12 +23,12 @@ struct RegistrySource: ImageSource {
             case 200 where response.body.first(where: { $0 > UInt8(ascii: " ") }) == UInt8(ascii: "<"):
                 // The digest of a maintenance page would count as a new build.
                 throw ImageError(
-                    .unavailable, "\(reference) cannot be pulled: \(client.endpoint.name) answers with a web page")
+                    .unavailable, "\(reference) cannot be pulled: \(client.endpoint.name) responds with a web page")
             case 200: break
             case 404:
                 throw ImageError(
                     .notFound,
-                    "manifest for \(reference) not found: \(client.endpoint.name) answers: \(response.failureText)")
+                    "manifest for \(reference) not found: \(client.endpoint.name) responds: \(response.failureText)")
             case 401, 403:
                 let advice =
                     client.credentials == nil
@@ -36,7 +36,7 @@ struct RegistrySource: ImageSource {
                     : "it does not exist, or this user may not read it"
                 throw ImageError(
                     .denied,
-                    "pull access denied for \(reference.familiarName), \(advice). \(client.endpoint.name) answers: \(response.failureText)"
+                    "pull access denied for \(reference.familiarName), \(advice). \(client.endpoint.name) responds: \(response.failureText)"
                 )
             default: throw client.failure(response, "\(reference) cannot be pulled")
             }

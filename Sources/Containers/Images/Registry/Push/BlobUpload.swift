@@ -120,7 +120,8 @@ struct BlobUpload: Sendable {
 
     private func finish(at place: WebAddress, with body: TransferRequest.Body) async throws {
         guard let address = place.adding(query: [("digest", "\(blob.digest)")]) else {
-            throw ImageError(.unavailable, "\(client.endpoint.name) has no valid place for layer \(blob.digest)")
+            throw ImageError(
+                .unavailable, "\(client.endpoint.name) returned no valid upload location for layer \(blob.digest)")
         }
         var request = TransferRequest(method: .put, address: address, body: body)
         request.headers = [("Content-Type", "application/octet-stream")]

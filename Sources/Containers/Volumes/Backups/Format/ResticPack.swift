@@ -63,7 +63,7 @@ struct ResticPack: Equatable {
             let isCompressed = type >= 2
             let entry = rest.prefix((isCompressed ? 8 : 4) + Digest.length)
             guard type <= 3, entry.count == (isCompressed ? 8 : 4) + Digest.length else {
-                throw invalid("its header is damaged")
+                throw invalid("its header is corrupt")
             }
             blobs.append(
                 Blob(

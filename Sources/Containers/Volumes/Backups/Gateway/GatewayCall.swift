@@ -28,7 +28,7 @@ struct GatewayCall: Equatable {
         }
         guard parts.count == 3, parts[0].isEmpty, Self.folders.contains(parts[1]),
             parts[2].isEmpty || parts[2].utf8.count == 64 && parts[2].utf8.allSatisfy(\.isLowercaseHexDigit)
-        else { throw HTTPError(.forbidden, "this is no file of a repository") }
+        else { throw HTTPError(.forbidden, "this is not a file of a repository") }
         name = parts[2].isEmpty ? nil : parts[2]
         let (isLock, isKey) = (parts[1] == "locks", parts[1] == "keys")
         let isChange = name != nil && (method == .post && !isKey && !onlyLocks || method == .delete && isLock)

@@ -71,7 +71,7 @@ final class GatewayPort: Sendable {
         defer { client.close() }
         let request = HTTPRequest(.get, "/config", headers: ["Authorization": RcloneServer.authorization(password)])
         let late = EngineError(
-            .runtime, "\(repository.url) has not answered the leader for \(Self.firstAnswerSeconds) s")
+            .runtime, "\(repository.url) has not responded to the leader for \(Self.firstAnswerSeconds) s")
         let answer = try await withTimeLimit(.seconds(Self.firstAnswerSeconds), on: loop.time, orThrow: late) {
             try await client.send(request)
         }

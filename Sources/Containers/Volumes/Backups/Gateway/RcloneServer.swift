@@ -124,7 +124,7 @@ final class RcloneServer: Sendable {
     }
 
     private static func lastLine(of log: String) -> String {
-        String(log.lines.last { !$0.isEmpty }?.suffix(300) ?? "no answer")
+        String(log.lines.last { !$0.isEmpty }?.suffix(300) ?? "no response")
     }
 
     private static func ports(of child: ChildProcess, for url: String, log path: String, time: any TimeSource)

@@ -69,7 +69,7 @@ struct FilterMatch: Hashable, Sendable {
                 case .text, .number, .flag, .list: nil
                 }
             guard let member else {
-                throw HTTPError(.badRequest, "Selector '\(text)' is not valid: the answer has no such member")
+                throw HTTPError(.badRequest, "Selector '\(text)' is not valid: the response has no such field")
             }
             value = member
         }

@@ -96,7 +96,7 @@ struct DiscoverySnapshot: Decodable {
         for entry in keys {
             try KeyValueRoutes.check(entry.key)
             guard let value = Base64.decode(entry.value), value.count <= KeyValueRoutes.Limits.valueBytes else {
-                throw HTTPError(.badRequest, "the value of the key '\(entry.key.prefix(200))' is damaged")
+                throw HTTPError(.badRequest, "the value of the key '\(entry.key.prefix(200))' is corrupt")
             }
             wanted[Array(entry.key.utf8)] = (entry.flags, value)
         }

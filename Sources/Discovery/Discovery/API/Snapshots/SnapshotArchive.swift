@@ -112,7 +112,7 @@ enum SnapshotArchive {
         return Array(content)
     }
 
-    private static let damaged = HTTPError(.badRequest, "the snapshot is damaged. Use another copy of it")
+    private static let damaged = HTTPError(.badRequest, "the snapshot is corrupt. Use another copy of it")
 
     private static func gunzip(_ bytes: [UInt8]) throws(HTTPError) -> [UInt8] {
         guard bytes.starts(with: [0x1f, 0x8b, 8]) else {

@@ -41,8 +41,8 @@ struct ConsulRules {
             guard !isWider else {
                 throw HTTPError(
                     .notImplemented,
-                    "the rule for '\(name.prefix(200))' is an exception from a rule with more rights, which is not supported. "
-                        + "Give these rights to single prefixes instead")
+                    "the rule for '\(name.prefix(200))' is an exception from a rule with more permissions, "
+                        + "which is not supported. Give these permissions to single prefixes instead")
             }
         }
     }
@@ -87,7 +87,7 @@ struct ConsulRules {
         case ("event", _), ("event_prefix", _):
             throw HTTPError(
                 .notImplemented,
-                "\(title) is not supported: there are no rights for a single event. Use event_prefix \"\"")
+                "\(title) is not supported: there are no permissions for a single event. Use event_prefix \"\"")
         default: rules.append(try Self.rule(resource, block.name, access))
         }
     }
@@ -116,8 +116,8 @@ struct ConsulRules {
             guard name != "event_prefix" else {
                 throw HTTPError(
                     .notImplemented,
-                    "\(name) \"\" with policy \"\(access.rawValue)\" needs the same for service_prefix \"\": the cluster has one right "
-                        + "for services and events")
+                    "\(name) \"\" with policy \"\(access.rawValue)\" needs the same for service_prefix \"\": "
+                        + "the cluster has one permission for services and events")
             }
             rules.append(try Self.rule(name, "", access))
         }

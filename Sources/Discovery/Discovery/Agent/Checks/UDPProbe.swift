@@ -42,7 +42,7 @@ enum UDPProbe {
         var answer: UInt8 = 0
         let count = recv(descriptor.rawValue, &answer, 1, 0)
         if count == -1 && errno == EAGAIN {
-            throw ProbeError(description: "read udp \(place.text): no answer within \(ConsulDuration(timeout).text)")
+            throw ProbeError(description: "read udp \(place.text): no response within \(ConsulDuration(timeout).text)")
         }
         try checked(count, "read", place.text)
     }

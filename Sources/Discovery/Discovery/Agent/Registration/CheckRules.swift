@@ -36,7 +36,7 @@ enum CheckRules {
         if check.interval > .zero { check.interval = max(check.interval, Limits.leastInterval) }
         if check.deregisterAfter > .zero, check.deregisterAfter < Limits.leastDeregisterAfter {
             Logger("services").warning(
-                "DeregisterCriticalServiceAfter is raised to 1 minute, the least that it can be",
+                "DeregisterCriticalServiceAfter is raised to 1 minute, the minimum",
                 ["check": check.id, "asked": ConsulDuration(check.deregisterAfter).text])
             check.deregisterAfter = Limits.leastDeregisterAfter
         }

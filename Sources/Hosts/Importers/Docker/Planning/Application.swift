@@ -81,7 +81,7 @@ struct Application: Sendable {
     /// Differences that are the same for many applications. A plan shows each of them once.
     var generalNotes: [String] {
         guard needsCopy, !journal.members.isEmpty else { return [] }
-        return ["files that containers have written outside of volumes and mounted folders are not copied"]
+        return ["files that containers have written outside of volumes and bind mounts are not copied"]
 
     }
 

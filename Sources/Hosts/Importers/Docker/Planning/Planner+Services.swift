@@ -25,11 +25,11 @@ extension Planner {
             plan.refuse("the cluster already has a service \(name). Remove it first")
         }
         if isJob, tasks.contains(where: { $0.string("DesiredState") == "complete" && !$0.hasEnded }) {
-            plan.refuse("the job \(name) is running. Wait until it has ended")
+            plan.refuse("the job \(name) is running. Wait until it has finished")
         }
         if !isActive, spec.labels?["martlet.schedule"] == nil {
             spec.isStopped = true
-            plan.note("\(name) has ended, and is imported as a stopped service so that it does not run again")
+            plan.note("\(name) has finished, and is imported as a stopped service so that it does not run again")
         }
         let slots = inventory.slots(of: service)
         if slots.contains(where: { !$0.container.volumeMounts.isEmpty }) { plan.volumeUsers.insert(id) }

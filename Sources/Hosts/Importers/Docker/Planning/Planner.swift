@@ -102,7 +102,7 @@ struct Planner {
             if earlier.phase != .done {
                 plan.note("it may be stopped on both sides. With --undo, Docker runs it again")
             }
-            if earlier.phase.isOnTheWayBack { plan.refuse("it is on its way back to Docker. \(undo) first") }
+            if earlier.phase.isOnTheWayBack { plan.refuse("it is being moved back to Docker. \(undo) first") }
             if earlier.phase.clusterMayHaveWritten, members.contains(where: runsInDocker) {
                 plan.note("it was started in Docker again, and so runs twice, on different data. Stop one of the two")
             }

@@ -58,7 +58,7 @@ extension DockerImport {
     /// The hint after a failure. The journal is read again, because another run may have changed it.
     func advice(on name: String, lastKnown: Journal? = nil) async -> String {
         guard let all = try? await journals.all() else {
-            return "Run the same command again when the cluster answers." + (lastKnown?.wayBackByHand ?? "")
+            return "Run the same command again when the cluster responds." + (lastKnown?.wayBackByHand ?? "")
         }
         return all.first { $0.name == name }?.advice(options.command)
             ?? "It is not in the cluster, and nothing was deleted in Docker. You can import it again."

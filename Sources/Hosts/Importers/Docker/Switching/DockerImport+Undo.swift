@@ -12,7 +12,7 @@ extension DockerImport {
         if let unknown = options.names.first(where: { !known.contains($0) }) {
             throw Failure(
                 "\(unknown) has not been imported",
-                hint: all.isEmpty ? nil : "These have: \(known.joined(separator: ", "))")
+                hint: all.isEmpty ? nil : "Imported applications: \(known.joined(separator: ", "))")
         }
         return all.filter { $0.parts.contains(where: options.names.contains) }
     }
@@ -28,10 +28,10 @@ extension DockerImport {
         do { try await goBack(&journal, keepingChanges: keepingChanges) } catch {
             // The write fails if another run has taken over.
             if journal.phase == .leaving, keepingChanges, (try? await journals.advance(&journal, to: .leaving)) != nil {
-                say("  the way back has failed: \(error)")
+                say("  moving back to Docker has failed: \(error)")
                 do { try await run(name) } catch let failure as Failure { say("  \(failure.message)") }
             }
-            throw Failure("the return of \(name) has stopped: \(error)", hint: await advice(on: name))
+            throw Failure("moving back \(name) has stopped: \(error)", hint: await advice(on: name))
         }
         say("  \(name) runs in Docker again")
     }
@@ -143,7 +143,7 @@ extension DockerImport {
         if let reason {
             throw Failure(
                 "\(reason) after the copy, so the two sides have different data. "
-                    + "Only --undo --discard-changes can go on, without what was written in the cluster"
+                    + "Only --undo --discard-changes can continue, without what was written in the cluster"
             )
         }
     }

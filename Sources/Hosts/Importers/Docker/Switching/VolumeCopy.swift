@@ -68,11 +68,11 @@ struct VolumeCopy: Codable, Sendable, Hashable {
     func checkRoom(_ direction: Direction, on pair: HostPair) async throws {
         let (target, size) = (try await end(direction, pair), try await size(direction, on: pair))
         let room = try await target.shell.numbers(
-            "find room for \(self)",
+            "check the free space for \(self)",
             #"cd "${1%/_data}"; df -B1 --output=avail .; [ ! -d import ] || du -sB1 import || true"#,
             [target.folder])
         guard room.map(Double.init).reduce(0, +) > Double(size) * 1.1 else {
-            throw Failure("there is no room for a copy of \(self), which has \(size >> 20) MiB")
+            throw Failure("there is not enough space for a copy of \(self), which has \(size >> 20) MiB")
         }
     }
 

@@ -76,8 +76,9 @@ package struct DataGuard {
             guard !targets.contains(use.target), !changes.contains(where: { $0.use == use }) else { return nil }
             if let target = targets.first {
                 return
-                    "\(use.slot) has kept its data in \(use.source) at \(use.target), and now mounts it at \(target). A program "
-                    + "that looks in \(use.target) starts empty. Keep the former path, or point the program to the files"
+                    "\(use.slot) has kept its data in \(use.source) at \(use.target), and now mounts it at "
+                    + "\(target). A program that looks in \(use.target) starts empty. "
+                    + "Keep the previous path, or point the program to the files"
             }
             let wasNamed = formerMounts.contains {
                 $0.target == use.target && $0.source?.isEmpty == false && !$0.uses("{{")
@@ -137,13 +138,14 @@ package struct DataGuard {
         guard mount.readOnly != true else { return nil }
         if let name = mount.volumeName, let device = mount.boundFolder, !spec.isGlobal {
             return
-                "the volume \(name) stands for \(device) of whichever node runs \(spec.name ?? ""). It is not moved or backed up, "
-                + "so a task on another node starts without the data. Mount the folder itself: \(device):\(mount.target)"
+                "the volume \(name) stands for \(device) of whichever node runs \(spec.name ?? ""). "
+                + "It is not moved or backed up, so a task on another node starts without the data. "
+                + "Mount the directory itself: \(device):\(mount.target)"
         }
         let isFile = mount.type == .bind || mount.volumeOptions?.subpath?.isEmpty == false
         guard isFile, [".db", ".sqlite", ".sqlite3"].contains(where: mount.target.hasSuffix) else { return nil }
         return
-            "\(spec.name ?? "") mounts \(mount.target) as a single file. SQLite keeps its last commits in a file -wal beside it, which "
-            + "is lost with each task. Mount the folder of the database instead"
+            "\(spec.name ?? "") mounts \(mount.target) as a single file. SQLite keeps its last commits in a "
+            + "file -wal beside it, which is lost with each task. Mount the directory of the database instead"
     }
 }

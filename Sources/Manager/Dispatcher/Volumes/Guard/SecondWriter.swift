@@ -118,23 +118,24 @@ enum SecondWriter {
     private static func refusal(of spec: ServiceSpec, beside other: Service, on source: String, _ view: AccessView)
         -> String
     {
-        let place = "the \(NodeVolume.isFolder(source) ? "folder" : "volume") \(source)"
+        let place = "the \(NodeVolume.isFolder(source) ? "directory" : "volume") \(source)"
         let isShown = view.shows(other)
-        var meant = "Give it a place of its own"
+        var meant = "Give it its own volume or directory"
         if let stack = other.spec.stack, isShown, spec.stack != nil {
             meant =
                 stack == spec.stack
-                ? "If the service was renamed, deploy with --prune. Otherwise give it a place of its own"
-                : "If this is the stack \(stack), deploy it under that name: 'clusterctl stack deploy \(stack)'. A second copy needs a place of its own"
+                ? "If the service was renamed, deploy with --prune. Otherwise give it its own volume or directory"
+                : "If this is the stack \(stack), deploy it under that name: 'clusterctl stack deploy \(stack)'. A second copy needs its own volume or directory"
         }
         return
-            "\(spec.name ?? "") and \(isShown ? other.name ?? "" : "another service") would run the same program on \(place), which "
-            + "destroys a database. \(meant). If both are meant to write there, set the label \(VolumeLabel.allowsOverlap)=true"
+            "\(spec.name ?? "") and \(isShown ? other.name ?? "" : "another service") would run the same "
+            + "program on \(place), which corrupts a database. \(meant). "
+            + "If both are meant to write there, set the label \(VolumeLabel.allowsOverlap)=true"
     }
 
     private static func refusal(ofReplicasOf spec: ServiceSpec, on source: String) -> String {
-        "two replicas of \(spec.name ?? "") on one node would run two servers on \(source), which destroys the database. Put "
-            + "{{.Task.Slot}} into that name, or allow one replica for each node. If the program allows several servers, set the label "
-            + "\(VolumeLabel.allowsOverlap)=true"
+        "two replicas of \(spec.name ?? "") on one node would run two servers on \(source), which corrupts the "
+            + "database. Put {{.Task.Slot}} into that name, or allow one replica for each node. "
+            + "If the program allows several servers, set the label \(VolumeLabel.allowsOverlap)=true"
     }
 }

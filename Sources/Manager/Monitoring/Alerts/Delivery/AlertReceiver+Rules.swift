@@ -57,7 +57,7 @@ extension AlertReceiver {
     }
 
     private func validateSelection() throws(Refusal) {
-        try require(format != .ping || stacks == nil && news == nil, "a ping is about no stack, and has no news")
+        try require(format != .ping || stacks == nil && news == nil, "a ping receiver takes neither --stack nor --news")
         try require(format != .alertmanager || news == nil, "Alertmanager takes only alerts, and no news")
         try require(Set(news ?? []).count == news?.count ?? 0, "a kind of news is named twice")
         guard let stacks else { return }

@@ -43,9 +43,9 @@ public struct AlertSender: Sendable {
                 let response = try await pool.send(request, settings)
                 guard !response.isSuccess else { return nil }
                 let message = formats.message.receiver.errorMessage(in: response.body)
-                return "it answers with the status \(response.status)" + (message.isEmpty ? "" : ": \(message)")
+                return "it responds with status \(response.status)" + (message.isEmpty ? "" : ": \(message)")
             } catch let refusal as MailRefusal {
-                return "it answers " + formats.message.receiver.errorMessage(in: Array(refusal.reply.utf8))
+                return "it responds " + formats.message.receiver.errorMessage(in: Array(refusal.reply.utf8))
             } catch {
                 return Terminal.harmless(String("\(error)".prefix(Limits.failureCharacters)))
             }

@@ -31,7 +31,7 @@ struct WebhookTemplate {
         ]
         let output: String
         do { output = try TextTemplate(text, Self.dialect).render(dot: .record(fields)) } catch {
-            throw Refusal(.invalid, "the template has a mistake in \(error)")
+            throw Refusal(.invalid, "the template has an error in \(error)")
         }
         guard let body = try? JSON.encode(JSON.decode(JSONValue.self, from: Array(output.utf8))) else {
             throw Refusal(

@@ -58,7 +58,7 @@ struct ClusterSurvey {
         others += snapshot.alertJournal.failures.map { name, failure in
             let alert = Alert(
                 .receiverFailing, about: .cluster, key: AlertReceiver.failureKey(of: name),
-                reason: "the receiver \(name) cannot be reached: \(failure)",
+                reason: "the alert receiver \(name) cannot be reached: \(failure)",
                 advice: ("Correct it, and send a test", "clusterctl alert test \(name)"))
             return Finding(alert, for: .cluster, after: limits.delay(of: .receiverFailing))
         }

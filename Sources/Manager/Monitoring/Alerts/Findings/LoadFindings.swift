@@ -63,7 +63,8 @@ struct LoadFindings {
             kind, about: node.alertObject,
             reason: "\(node.displayName) uses \(Int(min(100, 100 * value / size).rounded())) % of \(what)",
             advice: kind == .diskFull
-                ? ("See on that node what uses it", "clusterctl system df") : ("See what uses most", "clusterctl top"))
+                ? ("Check the disk usage on that node", "clusterctl system df")
+                : ("List the largest consumers", "clusterctl top"))
     }
 
     private mutating func refresh(from snapshot: Snapshot) {

@@ -25,7 +25,7 @@ struct MemberFindings {
                 reason: "large packets between containers on \(node.displayName) and those on \(peers) are lost, so "
                     + "connections open and then hang",
                 advice: (
-                    "Lower the MTU of these hosts' interfaces. This finds a size that arrives", "clusterctl doctor"
+                    "Lower the MTU of these hosts' interfaces. This command finds a working size", "clusterctl doctor"
                 ))
         }
         let ofNodes = broken + narrow + reports.members.compactMap(outdated)
@@ -63,9 +63,9 @@ struct MemberFindings {
         let alert = Alert(
             .nodeProblem, .critical, about: node.alertObject, key: "outdated",
             reason:
-                "the manager \(node.displayName) has an older disk than before, and does not vote. It gets the present state "
-                + "by itself once a majority of the other managers is reachable",
-            advice: ("Bring these back", "clusterctl manager ls"))
+                "the manager \(node.displayName) has an older disk than before, and does not vote. "
+                + "It gets the current state automatically once a majority of the other managers is reachable",
+            advice: ("Bring those managers back", "clusterctl manager ls"))
         return (node, alert)
     }
 

@@ -87,11 +87,13 @@ struct ReportFindings {
         }
         let reason: String
         if archive.drillResult == .failed {
-            reason = "the drill of \(archive.service) has failed" + (archive.drillError.map { ": \($0)" } ?? "")
+            reason =
+                "the drill (restore test) of \(archive.service) has failed"
+                + (archive.drillError.map { ": \($0)" } ?? "")
         } else if archive.state == .unknown {
             return findings + openAlerts(of: .drillFailed, about: service, snapshot)
         } else if now - (archive.lastDrill ?? service.createdAt) > Limits.drillAge {
-            reason = "no drill has restored the archive of \(archive.service) for more than 8 days"
+            reason = "no drill (restore test) has restored the archive of \(archive.service) for more than 8 days"
         } else {
             return findings
         }

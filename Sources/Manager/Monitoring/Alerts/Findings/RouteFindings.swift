@@ -132,8 +132,8 @@ struct RouteFindings {
         let alert = Alert(
             .routeErrors, about: service.alertObject, key: key,
             reason:
-                "\(name): \(routeID) answered \(count.errors) of \(max(count.errors, count.requests)) requests with a "
-                + "status from 500 up in the last \(limits.text(.errorWindow))",
+                "\(name): \(routeID) responded to \(count.errors) of \(max(count.errors, count.requests)) "
+                + "requests with a status of 500 or higher in the last \(limits.text(.errorWindow))",
             advice: ("See the requests", "clusterctl route logs \(name)"))
         return Finding(alert, of: service, snapshot, after: excess >= 1 ? delay : nil)
     }

@@ -149,7 +149,7 @@ struct ServiceFindings {
         }
         return finding(
             .updateFailed, .warning,
-            "the update of \(name) was rolled back. \(task.placeName(in: snapshot)): \(task.status.error ?? "it has ended")",
+            "the update of \(name) was rolled back. \(task.placeName(in: snapshot)): \(task.status.error ?? "it has exited")",
             advice: task.status.state == .rejected ? ("See its tasks", "clusterctl service ps \(name)") : readLogs)
     }
 
@@ -167,7 +167,8 @@ struct ServiceFindings {
             })
         else { return nil }
         return finding(
-            .jobFailed, .warning, "run \(run.number) of the job \(name) has not ended, so its later runs are skipped",
+            .jobFailed, .warning,
+            "run \(run.number) of the job \(name) has not finished, so its later runs are skipped",
             advice: (
                 "Give its runs a time limit", "clusterctl service update \(name) --label-add \(JobTimeLimit.label)=1h"
             ))
@@ -181,7 +182,7 @@ struct ServiceFindings {
         return finding(
             .imageUnchecked, .warning,
             "\(name) may miss automatic updates of \(service.spec.pinnedImage.name): \(problem)",
-            advice: ("Correct it, and look again", "clusterctl stack outdated \(service.spec.stack ?? "")"))
+            advice: ("Correct it, and check again", "clusterctl stack outdated \(service.spec.stack ?? "")"))
     }
 
     /// Counts slots, because an update may run two tasks in one.

@@ -70,7 +70,7 @@ extension Snapshot {
             else { return nil }
             let alert = Alert(
                 .drillFailed, about: Alert.Object("stack", name: stack, stack: stack),
-                reason: "the drill of \(stack) has failed: \(drill.reason ?? "")",
+                reason: "the drill (restore test) of \(stack) has failed: \(drill.reason ?? "")",
                 advice: ("Correct it, make a backup, and repeat the drill", "clusterctl backup drill \(stack)"))
             return Finding(alert, for: .volume)
         }

@@ -112,7 +112,7 @@ struct LogMatches: Sendable {
             reason:
                 "\(name) has logged \(amount) with '\(rule.text.prefix(Limits.quotedScalars))' in the last \(window). The newest is from \(quotation)",
             advice: (
-                "Read them",
+                "Read the lines",
                 "clusterctl log search --service \(name) --since \(window)\(rule.isRegex ? " --regex" : "") -- \(word)"
             ))
     }

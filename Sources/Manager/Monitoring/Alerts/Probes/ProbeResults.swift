@@ -48,8 +48,8 @@ extension RouteProbe.Answer {
     /// Completes a sentence that begins with the URL.
     func text(timeout: Duration) -> String {
         switch self {
-        case .status(let code): "answers with the status \(code)"
-        case .silence: "gets no answer within \(DurationText.exact(timeout.nanoseconds))"
+        case .status(let code): "responds with status \(code)"
+        case .silence: "gets no response within \(DurationText.exact(timeout.nanoseconds))"
         case .wrongCertificate: "is served with the wrong certificate"
         }
     }

@@ -48,10 +48,12 @@ struct TaskFailureRoute: Sendable {
                 failure.memory.add(series, steps: memoryQuery.steps)
             } else {
                 failure.memory.missingNodes = 1
-                if found.warnings.isEmpty { warnings.append("\(failure.node) did not answer with the task's memory") }
+                if found.warnings.isEmpty {
+                    warnings.append("\(failure.node) did not return the task's memory metrics")
+                }
             }
         } else if end.nodeID != nil {
-            warnings.append("the task's node has been removed, and with it the task's log and memory")
+            warnings.append("the task's node has been removed, and with it the task's log and memory metrics")
         }
         failure.warnings = warnings.isEmpty ? nil : warnings
         return failure

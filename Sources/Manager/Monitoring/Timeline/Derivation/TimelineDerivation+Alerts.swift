@@ -26,7 +26,7 @@ extension TimelineDerivation {
         }
         let remaining = Set(after.map(\.id))
         for alert in before where !remaining.contains(alert.id) {
-            records.append(record(of: alert, key: key, at: journal.updatedAt, "about \(alert.object.name) has ended"))
+            records.append(record(of: alert, key: key, at: journal.updatedAt, "about \(alert.object.name) is resolved"))
             alertAudiences[alert.id] = nil
         }
         return records

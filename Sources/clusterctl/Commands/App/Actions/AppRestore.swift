@@ -42,7 +42,7 @@ enum AppRestore: Command {
             let stored = settings.stack.variables
             guard ["STACK", "TIME"].allSatisfy({ stored[prefix + $0] == variables[prefix + $0] }) else {
                 throw Failure(
-                    "\(name) has begun with another source or time",
+                    "\(name) was started with another source or time",
                     hint: "Choose another name, or remove it with 'clusterctl stack rm --volumes \(name)'.")
             }
             variables = stored

@@ -96,9 +96,9 @@ enum StackRollback: Command {
 
     private static func notes(on plan: DataRollbackSummary) -> [String] {
         guard !plan.places.isEmpty else { return ["No data was saved before release \(plan.undone)."] }
-        return ["This data returns to \(Timestamp(seconds: plan.savedAt.seconds)), before release \(plan.undone):"]
+        return ["This data is restored to \(Timestamp(seconds: plan.savedAt.seconds)), before release \(plan.undone):"]
             + plan.places.map { "  \($0)" } + [
-                "The present data is kept. 'clusterctl volume ls --cluster' and 'volume snapshot ls' will list it."
+                "The current data is kept. 'clusterctl volume ls --cluster' and 'volume snapshot ls' will list it."
             ]
     }
 

@@ -38,7 +38,7 @@ enum StackUpgradeCommand: Command {
         }
         guard !upgrade.builds.isEmpty else {
             guard upgrade.problems.isEmpty else {
-                throw Failure("no newer build was found, but not all images could be asked about")
+                throw Failure("no newer build was found, but not all images could be checked")
             }
             await warnOfOmissions(in: upgrade, session)
             return session.console.line("The registries have no newer build for \(stack)")
@@ -56,7 +56,7 @@ enum StackUpgradeCommand: Command {
             return await warnOfOmissions(in: upgrade, session)
         }
         if upgrade.unsaved != nil {
-            try await arguments.confirm("A newer build may change the data for good. Go on?", in: session)
+            try await arguments.confirm("A newer build may change the data irreversibly. Continue?", in: session)
         }
         if try await session.engine.releases(of: stack).isEmpty {
             // A failure needs a release to return to.
@@ -80,7 +80,7 @@ enum StackUpgradeCommand: Command {
     /// Has the leader ask the registries, and warns of those that have not answered. Nil if it is of an earlier version.
     static func planIfKnown(of stack: String, _ session: Session) async throws -> StackUpgrade? {
         do {
-            let upgrade = try await session.showing("asking the registries") {
+            let upgrade = try await session.showing("checking the registries") {
                 try await plan(of: stack, query: [], session)
             }
             session.console.warn(of: Set(upgrade.problems).sorted())

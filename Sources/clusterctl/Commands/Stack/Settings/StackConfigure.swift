@@ -164,7 +164,7 @@ enum StackConfigure: Command {
             let attached = try await session.engine.fetch([String].self, path + [name], method: .delete)
             guard !attached.isEmpty else { continue }
             session.console.warn(
-                "\(name) is still attached to \(attached.joined(separator: ", ")). Take it out of the files or "
+                "\(name) is still attached to \(attached.joined(separator: ", ")). Remove it from the files or "
                     + "the override of \(stack), which its deployers cannot deploy until then")
         }
     }
@@ -175,7 +175,7 @@ enum StackConfigure: Command {
             return
         }
         let unknown = names.filter { name in !secrets.contains { $0.spec.name == name } }
-        session.console.warn(of: unknown.map { "no secret is called \($0), or your token may not read it" })
+        session.console.warn(of: unknown.map { "there is no secret \($0), or your token may not read it" })
     }
 
     private static func setPreviews(of settings: inout StackSettings, _ arguments: Arguments) throws {
@@ -242,7 +242,7 @@ enum StackConfigure: Command {
         if let preview = settings.preview {
             return [
                 ("Preview of", "\(preview.parent), branch \(preview.branch)"), ("Removed at", "\(preview.expiresAt)"),
-                ("Data", preview.hasData == true ? "a copy of that of \(preview.parent)" : "its own"),
+                ("Data", preview.hasData == true ? "a copy of the data of \(preview.parent)" : "its own"),
             ]
         }
         let previews = settings.previewOptions ?? .init()
@@ -254,7 +254,7 @@ enum StackConfigure: Command {
             (
                 "Branch",
                 settings.branch
-                    ?? (settings.upstream == nil ? "that of the last push, at first main or master" : "main")
+                    ?? (settings.upstream == nil ? "the last pushed branch, initially main or master" : "main")
             ),
             (
                 "Labels",
@@ -271,7 +271,8 @@ enum StackConfigure: Command {
             ("Deploy key", upstream?.isSSH == true ? upstream?.deployKey : nil),
             (
                 "Host key",
-                upstream?.isSSH == true ? upstream?.knownHosts.map(fingerprints) ?? "that of the first contact" : nil
+                upstream?.isSSH == true
+                    ? upstream?.knownHosts.map(fingerprints) ?? "the key seen on the first connection" : nil
             ),
             ("API", upstream?.apiURL.map { $0 + (upstream?.apiToken == nil ? "" : ", with a token") }),
             ("Webhook", upstream?.webhookSecret.map { _ in all.webhookURL ?? needsHost }),

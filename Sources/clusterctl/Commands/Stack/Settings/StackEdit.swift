@@ -136,7 +136,7 @@ enum StackEdit: Command {
                 try await runEditor(on: path)
                 let text = try SavedText(Files.read(path, limit: StackOverride.limit)).text
                 guard text != start else {
-                    session.console.line("The override of \(stack) is as it was")
+                    session.console.line("The override of \(stack) is unchanged")
                     break
                 }
                 let change = { (settings: inout PushSettings) in

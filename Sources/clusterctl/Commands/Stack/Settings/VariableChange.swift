@@ -34,7 +34,7 @@ struct VariableChange {
         let changesOverride = edited.override != former.override || !receivers.isEmpty
         let isDue = arguments.flag("apply") && (former.variableStatuses == nil || !former.pendingVariables.isEmpty)
         guard changesOverride || edited.stack != former.stack || isDue || isForced else {
-            session.console.line("The variables of \(stack) are as they were")
+            session.console.line("The variables of \(stack) are unchanged")
             return await StackEnv.warnOfPending(in: former, session)
         }
         // Nobody may know a generated password, and the template generates another one.
@@ -192,7 +192,7 @@ struct VariableChange {
         guard unused.isEmpty || unused.count < values.count else {
             return "It has no effect until the Compose files read ${\(unused[0])}"
         }
-        return "The next deployment has the change"
+        return "The next deployment applies the change"
             + (releases.isEmpty || arguments.flag("previews")
                 ? "" : ". 'clusterctl stack env set \(stack) --apply' applies it now")
     }
