@@ -23,7 +23,7 @@ struct ExamineTests {
                 "node.labels.disk is not set, not 'ssd'", "runs no task of db", "runs a task of other",
                 "0.5 CPUs short (needs 1, free 0.5)", "200 MB of memory short (needs 512 MB, free 312 MB)",
                 "2 gpu short (needs 2, free 0)", "its port 80/tcp is taken",
-                "has 2 of the service already, the most for one node",
+                "already runs 2 tasks of the service, the maximum per node",
             ])
         #expect(verdict.rank == nil)
     }

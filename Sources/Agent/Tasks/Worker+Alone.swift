@@ -115,7 +115,7 @@ extension Worker {
             try await loop.time.pause(for: AloneLimits.predecessorPoll)
             // Two tasks that are no longer wanted would wait for each other.
             guard machines[task.id]?.isWanted == true else {
-                throw EngineError(.conflict, "the task was stopped while it waited for the end of its predecessor")
+                throw EngineError(.conflict, "the task was stopped while it waited for its predecessor to exit")
             }
         }
     }

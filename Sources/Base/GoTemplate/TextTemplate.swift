@@ -76,7 +76,7 @@ private struct TemplateRendering {
     private mutating func charge(_ value: TemplateValue) throws(TemplateMistake) {
         guard let limit = dialect.work else { return }
         work += value.size + variables.count
-        if work > limit { throw TemplateMistake(place: place, message: "the template computes too much") }
+        if work > limit { throw TemplateMistake(place: place, message: "the template exceeds the computation limit") }
     }
 
     private mutating func write(_ block: TemplateBlock) throws(TemplateMistake) {

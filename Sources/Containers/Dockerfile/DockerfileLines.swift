@@ -160,7 +160,7 @@ package struct DockerfileLines {
             }
             content += line + [Self.newline]
         }
-        throw failure("the here-document <<\(mark.name.prefix(80)) has no end", at: line)
+        throw failure("the here-document <<\(mark.name.prefix(80)) is not terminated", at: line)
     }
 }
 

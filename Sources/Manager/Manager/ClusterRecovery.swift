@@ -96,7 +96,7 @@ public struct ClusterRecovery: Sendable {
             let isSaving = release.data != nil && release.data?.savedAt == nil
             guard isSaving || release.dataRollback.map({ $0.phase != .done }) == true else { continue }
             try transaction.end(
-                release, as: .failed, failure: "the cluster was recovered from a backup from before its end")
+                release, as: .failed, failure: "the cluster was recovered from a backup made before it finished")
         }
     }
 

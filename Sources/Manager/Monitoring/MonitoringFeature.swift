@@ -51,7 +51,7 @@ package struct MonitoringFeature: LeaderFeature {
 
     /// Sends a summary of newer images at once, and returns whether all its receivers have accepted it.
     package func announceNewerImages(_ summary: String) async -> Bool {
-        let advice = ("List those of a stack", "clusterctl stack outdated STACK")
+        let advice = ("List the newer images of a stack", "clusterctl stack outdated STACK")
         return await alerts?.announce(Alert(.newerImages, about: .cluster, reason: summary, advice: advice)) ?? false
     }
 

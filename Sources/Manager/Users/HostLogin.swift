@@ -83,7 +83,7 @@ struct HostLogin {
         // Another login would lead the browser in a circle.
         guard visit(on: host) == nil else {
             var response = HTTPResponse.text(
-                "You are logged in, and this proxy does not know it yet.\n", status: .serviceUnavailable)
+                "You are logged in, and this proxy has not received the session yet.\n", status: .serviceUnavailable)
             response.headers["Refresh"] = "2; url=\(origin(of: host))\(Self.path(path))"
             return response
         }

@@ -40,7 +40,8 @@ public struct SiteRecord: Codable, Sendable, Equatable {
         guard Files.exists(path) else { return nil }
         let bytes = try Files.read(path)
         if let format = try? JSON.decode(Header.self, from: bytes).format, format > currentFormat {
-            throw OverlayError(.encryptionUnavailable, "\(path) was written by a later version. Install that again")
+            throw OverlayError(
+                .encryptionUnavailable, "\(path) was written by a later version. Install that version again")
         }
         guard let record = try? JSON.decode(SiteRecord.self, from: bytes),
             [record.privateKey, record.publicKey].allSatisfy(WireGuardSettings.isKey)

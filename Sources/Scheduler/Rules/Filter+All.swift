@@ -141,7 +141,7 @@ extension Filter {
             guard let most = request.task.placement?.maxReplicas,
                 UInt64(clamping: node.tasksByService[request.task.serviceID] ?? 0) >= most
             else { return [] }
-            return [Objection("has \(most) of the service already, the most for one node")]
+            return [Objection("already runs \(most) tasks of the service, the maximum per node")]
         })
 
     /// - Parameter free: negative on a node that has more reserved than it has.

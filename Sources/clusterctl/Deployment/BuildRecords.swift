@@ -69,7 +69,7 @@ struct BuildRecords {
             case .success where !known.isEmpty: change = "the sources of the image \(build.image) have changed"
             case .failure(let error):
                 change = "the sources of the image \(build.image) may have changed, and cannot be read (\(error))"
-            default: change = "the image \(build.image) was built earlier, perhaps from other sources"
+            default: change = "the image \(build.image) was built earlier, possibly from other sources"
             }
             return (build, Omission(change, remedy: "Run 'clusterctl stack deploy --build \(stack.name)'"))
         }

@@ -96,7 +96,7 @@ struct CommitDeployment {
         if !lacking.isEmpty {
             session.console.line(
                 "The preview lacks these variables of \(parent.id): \(lacking.joined(separator: ", ")). "
-                    + "'clusterctl stack env set \(parent.id) --previews' gives it its own")
+                    + "'clusterctl stack env set \(parent.id) --previews' sets separate values for previews")
         }
         guard preview.hasData == true, parent.previewOptions?.shared.isEmpty != false,
             parent.variables.contains(where: { $0.value.isSecret && given[$0.key]?.value != $0.value.value })
@@ -153,7 +153,7 @@ struct CommitDeployment {
             throw Failure(
                 "\(error)",
                 hint: error.missing != nil
-                    ? "What is not in git can be a variable: 'clusterctl stack env set \(stack) --secret NAME'. A secret takes it with 'environment: NAME'."
+                    ? "Provide a file that is not in git as a variable: 'clusterctl stack env set \(stack) --secret NAME'. A secret takes it with 'environment: NAME'."
                     : nil)
         }
         for reason in project.reasons { session.console.line(reason) }

@@ -23,7 +23,7 @@ struct PushHook {
                 } : nil
         }
         guard !branches.isEmpty else {
-            return session.console.line("Nothing is deployed: only branches are, and tags are not kept")
+            return session.console.line("Nothing is deployed: only branches can be deployed, and tags are not stored")
         }
         guard branches.count <= Self.mostBranches else {
             throw Failure("a push can have up to \(Self.mostBranches) branches")

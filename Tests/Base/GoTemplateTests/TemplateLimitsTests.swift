@@ -24,9 +24,9 @@ import Testing
     @Test(arguments: [
         (
             String(repeating: "{{range $.Ten}}", count: 20) + String(repeating: "{{end}}", count: 20),
-            "computes too much"
+            "exceeds the computation limit"
         ),
-        ("{{$a := .Name}}" + String(repeating: "{{$a = print $a $a}}", count: 60), "computes too much"),
+        ("{{$a := .Name}}" + String(repeating: "{{$a = print $a $a}}", count: 60), "exceeds the computation limit"),
         (#"{{range .Ten}}{{printf "%999d" 1}}{{end}}"#, "longer than 1 KiB"),
         (#"{{printf "%99999999999d" 1}}"#, "not supported"),
         ("{{.Name" + String(repeating: "|lower", count: 101) + "}}", "more than 100 pipes"),

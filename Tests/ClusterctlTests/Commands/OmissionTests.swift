@@ -75,7 +75,7 @@ import Testing
         func notes() -> [String] { StackRollback.notes(on: release, over: [running]) }
         #expect(notes() == ["No data is restored: volumes stay as they are."])
         running.renewal = "1"
-        #expect(notes().last?.contains("keep the files that a later --renew-anon-volumes has put there") == true)
+        #expect(notes().last?.contains("keep the files that a later --renew-anon-volumes put there") == true)
         release.stack.services[0].spec.renewal = ContainerSpec.renewalUndoPrefix + "1"
         #expect(notes().count == 2 && notes()[0].hasSuffix("only these files return to their earlier version:"))
     }

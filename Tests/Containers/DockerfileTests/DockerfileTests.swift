@@ -74,7 +74,7 @@ struct DockerfileTests {
         }
         #expect(copy.sources == ["a", "b"] && copy.documents.map(\.name) == ["f.txt"] && copy.target == "/to/")
         let error = #expect(throws: DockerfileError.self) { try lines("RUN x\nRUN <<EOF\na\n") }
-        #expect(error?.description == "Dockerfile:3: the here-document <<EOF has no end")
+        #expect(error?.description == "Dockerfile:3: the here-document <<EOF is not terminated")
         #expect(try lines("RUN echo $(( 1 << 2 ))\nCMD x").count == 2)
     }
 

@@ -68,6 +68,6 @@ final class ConmonReports: Sendable {
             if byte == [UInt8(ascii: "\n")] { return try JSON.decode(Report.self, from: line) }
             line += byte
         }
-        throw EngineError(.runtime, "conmon wrote a line without end")
+        throw EngineError(.runtime, "conmon wrote an unterminated line")
     }
 }

@@ -63,7 +63,9 @@ struct ArchivePath {
             if component.elementsEqual(".".utf8) { continue }
             guard !component.elementsEqual("..".utf8) else {
                 throw ImageError(
-                    .invalid, "a path of the archive leads upwards: \(String(decoding: bytes, as: UTF8.self))")
+                    .invalid,
+                    "a path of the archive points outside the target directory: \(String(decoding: bytes, as: UTF8.self))"
+                )
             }
             components.append(component.map { CChar(bitPattern: $0) } + [0])
         }

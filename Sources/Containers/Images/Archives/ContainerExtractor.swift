@@ -112,7 +112,7 @@ final class ContainerExtractor {
     private func placeHardLink(_ entry: ArchiveEntry, _ name: [CChar]) throws {
         let target = prefix + (try ArchivePath(entry.linkTarget).components)
         guard let targetName = target.last else {
-            throw ImageError(.invalid, "\(writer.subject) holds a hard link to nothing")
+            throw ImageError(.invalid, "\(writer.subject) holds a hard link to a missing file")
         }
         let directory = try root.directory(target.dropLast(), making: false)
         try checked(linkat(directory.rawValue, targetName, parent.rawValue, name, 0), "linkat", text(name))

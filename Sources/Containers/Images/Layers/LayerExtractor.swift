@@ -84,7 +84,9 @@ final class LayerExtractor {
 
     private func placeHardLink(_ entry: ArchiveEntry, _ name: [CChar]) throws {
         let target = try ArchivePath(entry.linkTarget).components
-        guard !target.isEmpty else { throw ImageError(.invalid, "\(writer.subject) holds a hard link to nothing") }
+        guard !target.isEmpty else {
+            throw ImageError(.invalid, "\(writer.subject) holds a hard link to a missing file")
+        }
         // A link to itself leaves the file as it is.
         if target.dropLast().elementsEqual(parentComponents), target.last == name { return }
         try removeTree(in: parent.descriptor.rawValue, name)

@@ -131,7 +131,7 @@ struct OperationStep: Sendable {
 
     /// - Returns: the labels of a plain volume.
     private func copy(_ source: NodeVolume, isFinal: Bool) async throws -> [String: String]? {
-        guard var receiver else { throw EngineError(.conflict, "the address of the source is not known") }
+        guard var receiver else { throw EngineError(.conflict, "the address of the source node is not known") }
         let request = TransferRequest(
             name: source.name, lineage: source.lineage, operationID: operation.id, isFinal: isFinal)
         if let lineage = source.lineage {

@@ -75,7 +75,7 @@ extension NodeReport {
             add(
                 .warning, .disks, "a write to \(reading.directory) takes more than half a second",
                 advice:
-                    "Find out what loads the disk, or use a faster one. A slow disk on a manager delays every change."
+                    "Find out which process loads the disk, or use a faster one. A slow disk on a manager delays every change."
             )
         }
     }
@@ -97,7 +97,7 @@ extension NodeReport {
         add(
             .warning, .names, servers.isEmpty ? "the host has no name server" : "no name server responds (\(list))",
             advice:
-                "Check /etc/resolv.conf. Until then, neither containers nor image pulls find names outside the cluster."
+                "Check /etc/resolv.conf. Until then, neither containers nor image pulls resolve names outside the cluster."
         )
     }
 

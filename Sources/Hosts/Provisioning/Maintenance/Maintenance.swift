@@ -145,7 +145,7 @@ package struct Maintenance: Sendable {
         try await cluster.call(.post, ["swarm", "transfer"])
         try await wait(node, "transferring the leadership") {
             try await health().nodes.contains { $0.id != node.id && $0.managerStatus?.leader == true }
-                ? nil : "it still leads"
+                ? nil : "it is still the leader"
         }
     }
 

@@ -41,7 +41,7 @@ struct DrillKeys {
         let team = { (snapshot: Snapshot) in snapshot.get(StackSettings.self, drill.stack)?.owner?.team }
         guard team(current) == nil || team(current) == team(saved) || saved.keyCount(of: .stack(drill.stack)) == 0
         else {
-            throw Refusal(.forbidden, "\(drill.stack) had another owner then. Use a newer backup")
+            throw Refusal(.forbidden, "\(drill.stack) had another owner when the backup was made. Use a newer backup")
         }
         return saved
     }

@@ -128,7 +128,7 @@ package struct DataOverview {
             var place = DataPlace(of: service.spec, at: "/", .container)
             place.node = task.nodeID.map(snapshot.hostname)
             place.size = size
-            place.unsaved = "it is lost with the task"
+            place.unsaved = "it is deleted with the task"
             return place
         }
     }

@@ -7,7 +7,7 @@ package import Store
 /// Backups as the API shows them, with the warnings that become alerts.
 package struct BackupOverview {
     static let adviceOnLastingDamage =
-        "Choose a new target with 'clusterctl backup configure --target', and keep the old one for what it can still restore"
+        "Choose a new target with 'clusterctl backup configure --target', and keep the old one for the backups that it can still restore"
     private static let warningsOfOneKind = 10
 
     package let snapshot: Snapshot

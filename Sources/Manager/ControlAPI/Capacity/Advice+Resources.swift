@@ -23,7 +23,8 @@ extension CapacityReport.Advice {
         guard let learned = snapshot.get(LearnedUsage.self, service.id) else { return [] }
         let resources = service.spec.taskTemplate.resources
         let basis = "measured for \(span(now - learned.createdAt))"
-        let caution = now - learned.createdAt < Limits.observation ? ". Wait for a busy day before you lower that" : ""
+        let caution =
+            now - learned.createdAt < Limits.observation ? ". Wait for a busy day before you lower the reservation" : ""
         return [NodeStrain.Cause.memory, .cpu].flatMap { resource -> [Self] in
             let need = resource.amount(Need(resources, peak: learned.size).learned)
             let limit = resource.amount(ComputeSize(resources?.limits))

@@ -202,7 +202,7 @@ package struct ServiceRoutes: Sendable {
         {
             warnings.append(
                 WarningStart.missingMainService + "\(member.service) yet, which the label \(member.label) names. "
-                    + "No task runs until there is")
+                    + "No task runs until that service exists")
         }
         return warnings.isEmpty ? nil : warnings
     }

@@ -47,7 +47,9 @@ struct ConnectionQuestion {
             }
             answer.check(client.party, .outgoing, server.party, port: port)
             answer.check(server.party, .incoming, client.party, port: port)
-            if client.party == server.party { answer.add("this concerns other replicas: a task always reaches itself") }
+            if client.party == server.party {
+                answer.add("this applies to connections between replicas: a task always reaches itself")
+            }
         }
         return answer
     }

@@ -155,7 +155,7 @@ struct PlacementExplanation {
     {
         var causes: [String: Int] = [:]
         for task in wanted where task.status.state < .assigned {
-            causes[task.status.error ?? "just made", default: 0] += 1
+            causes[task.status.error ?? "just created", default: 0] += 1
         }
         let waiting = causes.sorted { ($1.value, $0.key) < ($0.value, $1.key) }.map { reason, count in
             "\(count) \(count == 1 ? "task" : "tasks"): \(reason)"
@@ -169,7 +169,7 @@ struct PlacementExplanation {
         let scaled = (service.scaling?.decisions ?? []).map { "\($0.at): \($0.from) to \($0.to), \($0.reason)" }
         let status = service.updateStatus.map { "\($0.state): \($0.message ?? "")" }
         let sections: [PlacementReport.Section] = [
-            .init("Need of one task", [need]),
+            .init("Resources needed by one task", [need]),
             // The list of tasks has the reasons too, unless it is cut.
             .init("Waiting", wanted.count > Limits.tasks ? waiting : []),
             .init(

@@ -96,7 +96,7 @@ package struct ServiceRules: Sendable {
     }
 
     private static func numbers(_ versions: [ServiceVersion]) -> String {
-        guard let first = versions.first, let last = versions.last else { return "None were kept yet" }
+        guard let first = versions.first, let last = versions.last else { return "No versions are stored yet" }
         return "Versions \(first.number) to \(last.number) are kept"
     }
 

@@ -59,7 +59,7 @@ package struct VolumeOverview {
             var summary = VolumeSummary(
                 ClusterVolume(copies.volume, on: node, state: .missing, at: wall), status: "copy only", users: [])
             add(copies, to: &summary)
-            summary.usage = VolumeUsage(keptBecause: "only standby copies are left of it")
+            summary.usage = VolumeUsage(keptBecause: "only its standby copies are left")
             summary.warning =
                 "only standby copies are left of the volume \(summary.name). Use one with 'clusterctl volume promote \(summary.name)', or "
                 + "remove them with 'clusterctl volume rm --node \(summary.node) \(summary.name)'"

@@ -32,10 +32,12 @@ package struct TaskReports: Sendable {
         guard let command = task.spec.checks?.report, [.starting, .running].contains(task.status.state) else {
             return nil
         }
-        guard let entry = nodes[task.nodeID ?? ""]?[task.id] else { return .failure(.init("its node has sent none")) }
+        guard let entry = nodes[task.nodeID ?? ""]?[task.id] else {
+            return .failure(.init("its node has sent no report"))
+        }
         let limit = Duration.nanoseconds(command.interval) * 2 + .nanoseconds(command.timeout) + Limits.grace
         // The second condition holds after the leader's clock was set back.
-        if now - entry.time > limit || entry.time - now > limit { return .failure(.init("the last one is too old")) }
+        if now - entry.time > limit || entry.time - now > limit { return .failure(.init("the last report is too old")) }
         return entry.result
     }
 

@@ -104,10 +104,10 @@ struct ClusterMetrics {
             rows.gauge("job_running_runs", "Runs of a job that are in progress.") {
                 Double($0.jobRuns?.count { !$0.isOver } ?? 0)
             },
-            rows.flag("job_last_run_failed", "1 if the last run that ended by itself has failed.") {
+            rows.flag("job_last_run_failed", "1 if the last run that was not stopped has failed.") {
                 last($0)?.state == .failed
             },
-            rows.gauge("job_last_run_duration_seconds", "Duration of the last run that ended by itself.") { job in
+            rows.gauge("job_last_run_duration_seconds", "Duration of the last run that was not stopped.") { job in
                 last(job).flatMap { run in run.endedAt.map { ($0 - run.startedAt) / .seconds(1) } }
             },
             rows.time("job_last_success", "End of the last complete run; 0 if the history has none.") {

@@ -13,7 +13,7 @@ struct RouteOverview {
     }
 
     private static let nodeIsDown =
-        "the node is down. If its proxy still runs, it follows no changes. Send no visitors there"
+        "the node is down. If its proxy still runs, it receives no updates. Remove it from DNS and load balancers"
 
     let status: ProxyStatus
     let view: AccessView
@@ -234,7 +234,7 @@ struct RouteOverview {
             add(
                 isCurrent
                     ? "HAProxy is not installed. Run 'apt install haproxy' there"
-                    : "its version has none. Upgrade clusterd there", id)
+                    : "its version of clusterd has no proxy. Upgrade clusterd there", id)
         }
         for id in plan.nodes.ids where withDownNodes || !isDown(id) {
             if let problem = isDown(id) ? Self.nodeIsDown : status.reports[id]?.problem { add(problem, id) }

@@ -63,7 +63,7 @@ struct DataRollbackPlan {
                 (["not all data from before release \(undone.number) is saved"] + warnings.prefix(Self.namedPlaces)
                     + more)
                     .joined(separator: "; ")
-                    + (restored.isEmpty ? ". " : ". With --partial, these stay as they are. ")
+                    + (restored.isEmpty ? ". " : ". With --partial, the unsaved data stays as it is. ")
                     + Self.backupAdvice(for: target, snapshot)
             )
         }

@@ -111,7 +111,7 @@ struct ImageClaims {
         if rival { return "it is named after another stack" }
         if let path = repository.after(bytes: "/") {
             return isOwnName || !snapshot.contains(RepositoryManifest.self) { $0.repository == path }
-                ? nil : "others have pushed it"
+                ? nil : "another user pushed it"
         }
         let images = api.operations.clusterImages(named: nil).filter { Self.repositories(of: $0).contains(repository) }
         if isOwnName { return images.contains { $0.isPulled(as: repository) } ? "it comes from a registry" : nil }

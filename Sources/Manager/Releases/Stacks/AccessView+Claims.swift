@@ -22,8 +22,9 @@ extension AccessView {
         let options = settings.labels.map { "--label \($0)=\($1)" }.sorted().joined(separator: " ")
         throw Refusal(
             .invalid,
-            "the \(claimant.contains(byte: " ") ? "" : "token ")\(claimant) has taken the name \(settings.id), and can read and change the stack's variables. If the stack is "
-                + "that team's, confirm it with 'clusterctl stack configure \(settings.id) \(options)'. Otherwise use another name"
+            "the \(claimant.contains(byte: " ") ? "" : "token ")\(claimant) has taken the name \(settings.id), "
+                + "and can read and change the stack's variables. If the stack belongs to that team, confirm it with "
+                + "'clusterctl stack configure \(settings.id) \(options)'. Otherwise use another name"
         )
     }
 

@@ -51,7 +51,7 @@ extension ServiceConversion {
         guard let setting = settings.take(key) else { return nil }
         let words = (setting.list ?? []).compactMap(\.text)
         guard words.isEmpty else { return words }
-        note("an empty one does not replace that of the image", key, at: setting.place)
+        note("an empty value does not override the value of the image", key, at: setting.place)
         return nil
     }
 

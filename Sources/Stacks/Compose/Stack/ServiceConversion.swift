@@ -119,7 +119,7 @@ struct ServiceConversion {
     }
 
     private static let lookUps =
-        "a tag is looked up again if the file names another one, or with 'stack deploy --resolve-image always'"
+        "a tag is looked up again if the file names another image, or with 'stack deploy --resolve-image always'"
 
     private static let reasons = [
         "network_mode":

@@ -42,7 +42,8 @@ extension EngineClient {
             let command =
                 basis.release.source == nil
                 ? "Deploy it from its files once more" : "Run 'clusterctl stack rebuild \(stack)'"
-            throw Failure("the managers do not have the source of \(stack)", hint: "\(command), and they keep it.")
+            throw Failure(
+                "the managers do not have the source of \(stack)", hint: "\(command), and the managers will store it.")
         }
         let edited = try await EditedSource(source, of: basis, stored, self)
         // The leader also makes edits, and a large source keeps a thread busy for long.

@@ -86,7 +86,8 @@ extension Stack {
         throw Failure(
             Notice.summary(of: diverting).joined(separator: "\n"),
             hint:
-                "Traffic or data would go elsewhere than the files say, so nothing was deployed. To deploy without these settings, "
-                + "use --ignore-unsupported, or add 'x-martlet: {ignore_unsupported: true}' to the file.")
+                "Traffic or data would not go where the Compose files specify, so nothing was deployed. "
+                + "To deploy without these settings, use --ignore-unsupported, or add 'x-martlet: "
+                + "{ignore_unsupported: true}' to the file.")
     }
 }

@@ -142,7 +142,7 @@ enum BackupRestore: Command {
         if !replacing.isEmpty || isLoading || changedKeys != nil {
             let lost = Set(replacing.filter { $0.source != $0.target }.map(\.source)).sorted()
             let warning = lost.map { "If \($0) is lost, turn it off first. " }.joined()
-            try await arguments.confirm("\(warning)Go back to this backup?", in: session)
+            try await arguments.confirm("\(warning)Restore this backup?", in: session)
         }
         var begun: [OperationSummary] = []
         func restoreVolumes(waits: Bool) async throws {

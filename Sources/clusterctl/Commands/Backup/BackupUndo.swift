@@ -38,7 +38,8 @@ enum BackupUndo: Command {
             session.console.warn(of: plan.warnings)
         }
         guard !arguments.flag("plan") else { return }
-        try await arguments.confirm("All that was written since is set aside. Undo this restore?", in: session)
+        try await arguments.confirm(
+            "Everything written since the restore is set aside. Undo this restore?", in: session)
         let begun = try await send(isPlan: false, restoredAt: plans.first?.restoredAt)
         if !arguments.flag("detach") { try await OperationWait.run(begun, in: session) }
     }

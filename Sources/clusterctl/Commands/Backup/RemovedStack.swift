@@ -26,7 +26,8 @@ struct RemovedStack {
             return false
         }
         guard !arguments.flag("detach") else {
-            throw arguments.usage("--detach cannot be used for a removed stack, which starts after its data is back")
+            throw arguments.usage(
+                "--detach cannot be used for a removed stack, which starts after its data is restored")
         }
         if let number = plan.failedRelease {
             session.console.warn(of: [
@@ -35,7 +36,7 @@ struct RemovedStack {
         }
         session.console.warn(
             of: (plan.omitted ?? []).map {
-                "\($0) does not come back, because no release with it had succeeded. Deploy the files again to create it"
+                "\($0) is not restored, because no release with it had succeeded. Deploy the files again to create it"
             })
         session.console.line(
             Terminal.harmless(

@@ -58,7 +58,7 @@ struct ConnectionTest {
         }
         guard try await trial(address, port: port).outcome == .connected else {
             throw Failure(
-                "the tasks of \(host) respond, but its address \(address) does not",
+                "the tasks of \(host) respond, but its service address \(address) does not",
                 hint: "They may not count as ready yet. Run 'clusterctl service ps \(server.name ?? "")'.")
         }
         session.console.line("\(name) reaches \(host):\(port)")
@@ -231,7 +231,7 @@ struct ConnectionTest {
         let network = all.first { $0.ipam.config?.contains { $0.subnet == subnet } == true }
         let owner = network.map { "the network \($0.networkName)" } ?? "a network of \(name)"
         return Failure(
-            "\(address) does not respond. It is in \(subnet), the subnet of \(owner), which hides other machines with such addresses",
+            "\(address) does not respond. It is in \(subnet), the subnet of \(owner), which makes outside machines in that range unreachable",
             hint: "To reach them, remove the network and create it again with another subnet. "
                 + (network == nil
                     ? "For the bridge to the host, set 'gateway-pool' in clusterd.conf on \(nodeName(nodeID)) and reboot."

@@ -46,7 +46,8 @@ enum Capacity: Command {
         parts += report.losses.map { "Loss of \($0.name):\n" + text(of: $0) }
         if report.skippedLosses > 0 {
             parts.append(
-                "The cluster is too large to compute the other \(report.skippedLosses) losses, which have less load.\n")
+                "The cluster is too large to compute the loss of the other \(report.skippedLosses) nodes, which have less load.\n"
+            )
         }
         parts += report.advice.map { advice in
             "\(advice.service) \(advice.reason). In its Compose file:\n"

@@ -99,6 +99,6 @@ enum ConvergenceWait {
         let behind = nodes.filter { places.contains($0.id) && (!$0.isActive || $0.status.state == .down) }
         guard !behind.isEmpty else { return nil }
         let names = behind.map(\.description.hostname).sorted().joined(separator: ", ")
-        return "Not updated yet, because they take no tasks now: \(names)"
+        return "Not updated yet, because these nodes accept no tasks now: \(names)"
     }
 }

@@ -17,7 +17,7 @@ enum LostConnections {
         let lost = list(service.spec, spec, networks: networks)
         guard !lost.isEmpty else { return }
         let name = service.name ?? service.id
-        session.console.warn("This removes from \(name), because the command does not name them:")
+        session.console.warn("This removes from \(name), because the command omits them:")
         for line in lost { session.console.warn("  " + Terminal.harmless(line)) }
         guard session.input.isTerminal, session.console.isInteractive else { return }
         guard try await session.agrees(to: "Continue?") else {

@@ -14,10 +14,10 @@ enum ScalingText {
         let bound = { (end: String) in labels[prefix + end].flatMap { UInt64($0) } }
         let hasTarget = ["cpu", "memory", "metric"].contains { labels[prefix + $0] != nil }
         if let most = bound("max"), replicas > most {
-            return "\(name) is scaled automatically to \(most) replicas at most, and will have those soon"
+            return "\(name) is scaled automatically to \(most) replicas at most, and will be scaled down to that soon"
         }
         if let least = bound("min") ?? (hasTarget ? 1 : nil), replicas < least {
-            return "\(name) is scaled automatically to \(least) replicas at least, and will have those soon"
+            return "\(name) is scaled automatically to \(least) replicas at least, and will be scaled up to that soon"
         }
         guard hasTarget else { return "\(name) keeps this number until the next time of its schedule" }
         return "\(name) is scaled automatically: it gets more replicas as soon as it needs them, and fewer after "

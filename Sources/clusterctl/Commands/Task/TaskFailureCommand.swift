@@ -38,7 +38,7 @@ enum TaskFailureCommand: Command {
             return "\n\(title):\n" + (rows.isEmpty ? "  none\n" : rows.joined())
         }
         return FieldList.text(facts.compactMap { name, value in value.map { [name, Terminal.harmless($0)] } })
-            + section("Before its end", failure.changes.map { ($0.time, $0.text) })
+            + section("Before it exited", failure.changes.map { ($0.time, $0.text) })
             + section("Last lines", failure.lines.map { ($0.time, $0.text ?? "") })
     }
 

@@ -151,7 +151,7 @@ final class NodeDoctor: Sendable {
         report.isConnected = await agent.isConnected
         if report.isConnected == false {
             report.add(
-                .error, .nodes, "the node has no connection to a leader, so it follows no changes",
+                .error, .nodes, "the node has no connection to a leader, so it receives no updates",
                 advice: "Check that more than half of the managers run and reach each other.")
         }
         if (try? await node.agent.engine.resolver.status()) == nil {

@@ -29,9 +29,9 @@ extension Membership {
     /// What the user of a copy has to know; nil on other machines.
     var adviceToCopy: String? {
         original.map {
-            "another machine, at \($0), is running as this node. This one counts as its copy, and starts nothing. To make it a node "
-                + "of its own, run 'clusterctl leave --force', and join again. To replace the other machine, switch that off for good, "
-                + "remove \(copyMark) and restart clusterd"
+            "another machine, at \($0), is running as this node. This one counts as its copy, and starts "
+                + "nothing. To make it a separate node, run 'clusterctl leave --force', and join again. "
+                + "To replace the other machine, switch that off for good, remove \(copyMark) and restart clusterd"
         }
     }
 

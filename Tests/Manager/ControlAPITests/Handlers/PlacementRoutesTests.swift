@@ -33,7 +33,7 @@ import Testing
                 ])
             #expect(
                 report.sections == [
-                    .init("Need of one task", ["not measured yet, so 9216 MB of memory are assumed"]),
+                    .init("Resources needed by one task", ["not measured yet, so 9216 MB of memory are assumed"]),
                     .init("Last update", ["completed: update completed"]),
                 ])
             // The task itself is no reason against its node.

@@ -55,7 +55,7 @@ import Testing
         }
         let entries = world.recorder.take().map(\.entry)
         let text = "A process of task web.1 was killed for lack of memory on n1 (the node had none left)."
-        #expect(entries.map(\.text) == [text, text + " That makes 3 since the task started."])
+        #expect(entries.map(\.text) == [text, text + " The total is 3 since the task started."])
         #expect(Set(entries.map(\.id)).count == 2)
     }
 

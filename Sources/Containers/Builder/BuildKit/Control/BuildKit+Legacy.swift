@@ -43,7 +43,7 @@ extension BuildKit {
             build.unpack = { try await builder.fetch(remote, into: $0) }
         } else if request.query["remote"] == Remote.upload {
             guard let upload = await uploads.value(name) else {
-                throw HTTPError(.badRequest, "the archive for the build \(name.prefix(80)) did not come")
+                throw HTTPError(.badRequest, "the archive for the build \(name.prefix(80)) was not received")
             }
             upload.isTaken.resolve(true)
             build.unpack = { context in
@@ -65,7 +65,7 @@ extension BuildKit {
         timer.cancel()
         guard isTaken else {
             uploads.remove(build)
-            return .failure(HTTPError(.badRequest, "no build \(build.prefix(80)) takes the archive"))
+            return .failure(HTTPError(.badRequest, "no build \(build.prefix(80)) accepts the archive"))
         }
         // A build that fails before it reads lets go of it when the client leaves.
         await withTaskCancellationHandler {

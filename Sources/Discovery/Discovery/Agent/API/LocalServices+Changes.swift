@@ -130,7 +130,8 @@ extension LocalServices {
             if catalog.current.instance(onNode: node.name, id: id)?.service.taskID != nil {
                 throw HTTPError(
                     .badRequest,
-                    "Service ID \"\(id)\" belongs to a task of the cluster, and goes with it: see 'clusterctl service'")
+                    "Service ID \"\(id)\" belongs to a task of the cluster, and is removed with it: see 'clusterctl service'"
+                )
             }
             throw Self.unknownService(id)
         }

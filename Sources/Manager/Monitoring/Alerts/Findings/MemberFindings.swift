@@ -70,7 +70,7 @@ struct MemberFindings {
     }
 
     private func finding(of machine: ExcludedMachine) -> Finding {
-        let advice = "To make it a node of its own, run 'clusterctl leave --force' there, and join it again"
+        let advice = "To make it a separate node, run 'clusterctl leave --force' there, and join it again"
         guard let node = snapshot.get(Node.self, machine.nodeID) else {
             let reason = "the machine at \(machine.address) is a former manager, and starts nothing. \(advice)"
             return Finding(Alert(.nodeProblem, about: .cluster, key: reason, reason: reason), for: .node)

@@ -34,7 +34,7 @@ extension TimelineDerivation {
         var record = Self.record(
             .outOfMemory, of: task, at: task.updatedAt, labels: services[task.serviceID]?.labels,
             "A process of task \(task.serviceName).\(task.slot.map(String.init) ?? node) was killed for lack of memory on \(node) "
-                + Self.memoryCause(of: task) + (total > 1 ? ". That makes \(total) since the task started" : ""))
+                + Self.memoryCause(of: task) + (total > 1 ? ". The total is \(total) since the task started" : ""))
         record.entry.id += "/kills/\(total)/\(task.updatedAt.seconds)"
         record.entry.node = node
         record.entry.severity = .warning

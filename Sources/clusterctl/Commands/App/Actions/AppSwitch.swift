@@ -14,7 +14,7 @@ enum AppSwitch: Command {
         ], options: [.flag("yes", short: "y", "Do not ask for confirmation")],
         notes: [
             "FROM locks the stacks out before any of them gets the new address, so they never write to both. No data is copied.",
-            "If the command is interrupted, repeat it. To go back, swap FROM and TO.",
+            "If the command is interrupted, repeat it. To switch back, swap FROM and TO.",
         ], examples: [.init("clusterctl app switch postgres restored", "Switch all applications")])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
@@ -41,8 +41,8 @@ enum AppSwitch: Command {
         for connection in new {
             do { try await ClientStack(connection.client, session).add(connection, arguments) } catch {
                 session.console.warn(
-                    "\(source) refuses \(connection.client) now. Repeat this command, or go back with "
-                        + "'clusterctl app connect \(source) \(connection.client)'")
+                    "\(source) rejects connections from \(connection.client) now. Repeat this command, or "
+                        + "switch back with 'clusterctl app connect \(source) \(connection.client)'")
                 throw error
             }
         }

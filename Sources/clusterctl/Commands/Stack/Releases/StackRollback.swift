@@ -124,8 +124,9 @@ enum StackRollback: Command {
                 returning.insert("  those that --renew-anon-volumes has replaced for \(service.name)")
             } else if service.spec.renewal == nil {
                 kept.append(
-                    "The anonymous volumes of \(service.name) keep the files that a later --renew-anon-volumes has put there. For those "
-                        + "of the earlier image, run 'clusterctl stack restart --renew-anon-volumes \(release.stack.name) \(service.key)' afterwards."
+                    "The anonymous volumes of \(service.name) keep the files that a later --renew-anon-volumes "
+                        + "put there. For those of the earlier image, run 'clusterctl stack restart "
+                        + "--renew-anon-volumes \(release.stack.name) \(service.key)' afterwards."
                 )
             }
         }
