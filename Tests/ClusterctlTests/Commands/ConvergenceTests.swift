@@ -302,7 +302,7 @@ import Testing
                 serviceID: "s", serviceName: "web", priority: 50, taskName: nil, tasks: [],
                 nodes: [.init(nodeID: "n1", node: "host1", rank: rank, reasons: ["is drained"])], sections: [])
         }
-        #expect(ConvergenceFailure.objections(report(nil)) == "\nNo node takes its tasks:\n  host1: is drained")
+        #expect(ConvergenceFailure.objections(report(nil)) == "\nNo node can run its tasks:\n  host1: is drained")
         #expect(ConvergenceFailure.objections(report(1)) == "")
     }
 }

@@ -175,7 +175,7 @@ struct ConnectionTest {
             "path",
             "\(taskName) on \(there) responds"
                 + (result.largestEcho > 0
-                    ? " packets of \(result.mtu) bytes"
+                    ? " to packets of \(result.mtu) bytes"
                     : ". Large packets were not tried, because it gets no echo requests"))
         guard let port else { return }
         guard result.outcome == .connected else { throw await closed(port, of: task, taskName, result) }
