@@ -133,6 +133,7 @@ struct ReleaseWriter: Sendable {
     private func continueBasis(in spec: inout ReleaseSpec) throws {
         let snapshot = api.snapshot
         spec.restored = restores ? spec.restored ?? [] : nil
+        if !restores { spec.checkout = nil }
         spec.replacedSpecs = nil
         spec.incomplete = nil
         spec.renewal = restores ? spec.newRenewal(among: snapshot.services(of: stack)) : nil
@@ -239,7 +240,7 @@ struct ReleaseWriter: Sendable {
             && (!spec.prunes || changes.leftOver.isEmpty)
             && former.template?.summary == spec.template?.summary && release.source == spec.source
             && release.digest == spec.digest && former.unresolved == spec.unresolved
-            && release.incomplete == spec.incomplete
+            && release.incomplete == spec.incomplete && (spec.checkout == nil || release.checkout == spec.checkout)
             // An edit without effect is a release too. Otherwise a concurrent edit would not notice it.
             && former.override?.revision ?? 0 >= spec.override?.revision ?? 0
             && api.snapshot.lastingAuthor(of: release) != nil

@@ -102,6 +102,7 @@ extension Transaction {
         var release = StackRelease(
             stack: spec.stack.name, number: (earlier.last?.number ?? 0) + 1, reason: spec.reason, at: now)
         (release.author, release.tokenID, release.source) = (author.name, author.tokenID, spec.source)
+        release.checkout = spec.checkout
         release.template = spec.template.map { String($0.summary.id.prefix(255)) }
         release.origin = origin ?? release.number
         release.incomplete = spec.incomplete
@@ -248,7 +249,9 @@ extension Transaction {
 
     /// Tells the receivers that take news of releases that this one has succeeded or failed.
     mutating func announce(_ release: StackRelease) throws {
-        let commit = release.source.map { "commit \($0.commit.prefix(12))" }
+        let commit = (release.source?.commit ?? release.checkout).map {
+            "commit \(StackRelease.abbreviated($0, to: 12))"
+        }
         let facts = [release.reason + (release.author.map { " by \($0)" } ?? ""), commit].compactMap(\.self)
         let result = release.state == .failed ? "has failed: \(release.failure?.lines.first ?? "")" : "is deployed"
         try announce(

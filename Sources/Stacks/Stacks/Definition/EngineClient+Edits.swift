@@ -52,6 +52,7 @@ extension EngineClient {
         }
         release.formerDefinitions = edited.definitions
         release.source = basis.spec.source
+        release.checkout = basis.spec.checkout
         release.basis = ReleaseSpec.Basis(stored.stack, newest: basis.releases.last)
         release.reason = reason
         release.continue(as: .edit, after: basis.releases)

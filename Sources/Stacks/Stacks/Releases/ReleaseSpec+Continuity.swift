@@ -88,6 +88,7 @@ extension ReleaseSpec {
     /// Takes what another release was made from.
     package mutating func takeDefinition(of other: ReleaseSpec) {
         source = other.source
+        checkout = other.checkout
         compose = other.compose
         template = other.template
         templateOrigin = other.templateOrigin

@@ -87,6 +87,8 @@ package struct ReleaseSpec: Codable, Sendable {
     /// The action that makes the release.
     package var reason = "deploy"
     package var source: StackRelease.Source?
+    /// See `StackRelease.checkout`.
+    package var checkout: String?
     package var basis: Basis?
     /// The Compose file of a release from a `ComposeText`, for later editing. Its variables and other files are not kept.
     package var compose: String?
@@ -151,6 +153,9 @@ package struct ReleaseSpec: Codable, Sendable {
     package var changesImage: Bool {
         changed.compactMap { images[$0] }.contains { $0.name != $0.former || $0.isRefreshed || $0.isBuilt }
     }
+
+    /// See `StackRelease.shortCommit`.
+    package var shortCommit: String? { (source?.commit ?? checkout).map { StackRelease.abbreviated($0) } }
 
     package var timeout: Duration? { timeoutNanoseconds.map { .nanoseconds($0) } }
 
@@ -268,7 +273,9 @@ package struct ReleaseSpec: Codable, Sendable {
         guard ranges.count <= Limits.portRanges, ranges.allSatisfy({ $0.published.upperBound <= UInt16.max }) else {
             throw Failure("a release can have up to \(Limits.portRanges) ranges of ports, each below 65536")
         }
-        guard [reason, source?.commit, source?.branch].allSatisfy({ $0?.utf8.count ?? 0 <= Limits.textBytes }) else {
+        guard
+            [reason, source?.commit, source?.branch, checkout].allSatisfy({ $0?.utf8.count ?? 0 <= Limits.textBytes })
+        else {
             throw Failure("the reason, commit and branch of a release can each have up to \(Limits.textBytes) bytes")
         }
     }
@@ -284,6 +291,7 @@ package struct ReleaseSpec: Codable, Sendable {
         case timeoutNanoseconds = "Timeout"
         case reason = "Reason"
         case source = "Source"
+        case checkout = "Checkout"
         case basis = "Basis"
         case compose = "Compose"
         case template = "Template"

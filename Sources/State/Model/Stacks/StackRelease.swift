@@ -52,6 +52,9 @@ public struct StackRelease: ClusterObject {
     /// The action that made it: `deploy`, `push`, `rollback to 3`.
     public var reason: String
     public var source: Source?
+    /// For a release from local files: the commit that was checked out, with `dirtySuffix` if files differed from it. Unlike `source`,
+    /// the managers do not have this commit. Needs `CommandLevel.stackBasis`.
+    public var checkout: String?
     /// The ID of the template that the stack is installed from. Needs `CommandLevel.apps`.
     public var template: String?
     /// The images of its services, with digests where these are known. Sorted.
@@ -91,6 +94,17 @@ public struct StackRelease: ClusterObject {
     /// The limit of each wait, unless the user has chosen one.
     public static let defaultTimeout: Duration = .seconds(300)
 
+    /// Marks a `checkout` with uncommitted changes, as `git describe` does.
+    public static let dirtySuffix = "-dirty"
+
+    /// The abbreviated commit of `source` or `checkout`.
+    public var shortCommit: String? { (source?.commit ?? checkout).map { Self.abbreviated($0) } }
+
+    /// The first digits of a commit, with its `dirtySuffix`.
+    public static func abbreviated(_ commit: String, to digits: Int = 8) -> String {
+        commit.prefix(digits) + (commit.hasSuffix(dirtySuffix) ? dirtySuffix : "")
+    }
+
     public var name: String? { nil }
     public var isUnderWay: Bool { state == .applying || state == .settling }
 
@@ -120,6 +134,7 @@ public struct StackRelease: ClusterObject {
         case labels = "Labels"
         case reason = "Reason"
         case source = "Source"
+        case checkout = "Checkout"
         case template = "Template"
         case images = "Images"
         case builtImages = "BuiltImages"

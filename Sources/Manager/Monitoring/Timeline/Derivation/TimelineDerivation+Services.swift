@@ -60,7 +60,9 @@ extension TimelineDerivation {
         let text: String
         if old == nil {
             releases[release.stack] = (release.id, release.labels)
-            let commit = release.source.map { ", commit \($0.commit.prefix(7))" } ?? ""
+            let commit =
+                (release.source?.commit ?? release.checkout).map { ", commit \(StackRelease.abbreviated($0, to: 7))" }
+                ?? ""
             text =
                 "\(title) was started\(release.author.map { " by \($0)" } ?? "") (\(release.reason)\(commit))"
                 + (release.hazards.map { ": " + $0.joined(separator: "; ") } ?? "")

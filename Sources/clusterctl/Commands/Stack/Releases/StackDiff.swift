@@ -41,7 +41,7 @@ enum StackDiff: Command {
 
     static func lines(from earlier: ReleaseSpec, to later: ReleaseSpec) throws -> [String] {
         var lines: [String] = []
-        let commits = [earlier, later].map { $0.source.map { String($0.commit.prefix(8)) } ?? "none" }
+        let commits = [earlier, later].map { $0.shortCommit ?? "none" }
         if commits[0] != commits[1] { lines.append("  commit \(commits[0]) -> \(commits[1])") }
         let (old, new) = (Set(objects(of: earlier.stack)), Set(objects(of: later.stack)))
         lines += objects(of: later.stack).filter { !old.contains($0) }.map { "+ \($0)" }

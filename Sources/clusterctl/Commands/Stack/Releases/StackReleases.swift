@@ -43,7 +43,7 @@ enum StackReleases: Command {
                     ? value.successor.map { "by \($0)" } : value.failure?.cut(byte: "\n").before.description
                 let cells = [
                     "\(value.number)", DurationText.ago(value.createdAt, now: now), value.reason,
-                    String(value.source?.commit.prefix(8) ?? ""), value.author ?? "", value.state.rawValue, note ?? "",
+                    value.shortCommit ?? "", value.author ?? "", value.state.rawValue, note ?? "",
                 ]
                 return .init(cells: cells.map(Terminal.harmless), object: release.raw, id: "\(value.number)")
             })

@@ -69,7 +69,7 @@ enum StackRollback: Command {
         let hazards = await session.engine.hazards(
             of: release, over: present, returnsData: arguments.flag("with-data"))
         guard !arguments.flag("plan") else {
-            let commit = release.source.map { ", commit \($0.commit.prefix(8))" } ?? ""
+            let commit = release.shortCommit.map { ", commit \($0)" } ?? ""
             let lines =
                 hazards.map { Hazards.mark + $0 } + [release.reason + commit]
                 + StackChangesView.lines(StackChangesView.namingImages(check.changes, of: release), prunes: true)
