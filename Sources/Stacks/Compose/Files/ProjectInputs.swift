@@ -71,6 +71,26 @@ public struct ProjectInputs: Codable, Sendable, Equatable {
         return after
     }
 
+    /// The variables that the project reads from the environment, the stack or `.env`. One that is unset has the empty value.
+    package var interpolatedValues: [String: String] {
+        guard let project = try? read(with: variables, [:]) else { return [:] }
+        // These belong to the machine, or have an option that replaces them.
+        let names = project.variableNames.subtracting(["HOME", "COMPOSE_PROFILES"])
+        return Dictionary(uniqueKeysWithValues: names.map { ($0, variables[$0] ?? project.variables[$0] ?? "") })
+    }
+
+    /// The names of the variables in the optional env files that an earlier reading found and this one did not.
+    package func variablesOfMissingFiles(since earlier: ProjectInputs) -> Set<String> {
+        var names: Set<String> = []
+        for (path, file) in earlier.files {
+            // Each checkout has its own directory.
+            let here = path.after(bytes: earlier.folder + "/").map { "\(folder)/\($0)" } ?? path
+            guard absentFiles.contains(here), !path.hasSuffix(".yaml"), !path.hasSuffix(".yml") else { continue }
+            names.formUnion(((try? Project.variables(in: file.bytes, file: path)) ?? []).map(\.name))
+        }
+        return names
+    }
+
     private func read(with values: [String: String], _ stored: [String: String]) throws(ComposeError) -> Project {
         var sources = ProjectSources(folder: folder) { name in
             values[name]
