@@ -48,7 +48,8 @@ enum Clusterctl {
                 let (session, connection) = try connect(
                     arguments, environment: environment, console: console, input: input)
                 do {
-                    try await command.run(arguments, in: session)
+                    let resolved = try await ServiceArguments.resolving(arguments, for: command.syntax, session)
+                    try await command.run(resolved, in: session)
                     if command.changesManagers { await connection.updateManagers() }
                 } catch let error as EngineError {
                     let failure = await Advice.failure(for: error, session: session)

@@ -37,7 +37,7 @@ import Testing
     }
 
     @Test(arguments: [
-        ["run", "none:1"], ["run"], ["run", "--nosuch", "web:1"], ["exec", "web.1"], ["exec", "nosuch", "ls"],
+        ["run", "none:1"], ["run"], ["run", "--nosuch", "web:1"], ["exec"], ["exec", "nosuch", "ls"],
         ["run", "-it", "web:1"],
     ]) func engineErrorHasExitStatus125(words: [String]) async throws {
         let daemon = try StandInContainers()

@@ -146,6 +146,7 @@ final class StandInDaemon: Sendable {
         swarm.nodeAddress = "10.0.0.1"
         swarm.localNodeState = .active
         swarm.controlAvailable = isManager
+        swarm.nodes = isManager ? state.withLock { $0.nodes.count } : nil
         swarm.remoteManagers = [.init(nodeID: "node1aaaaaaaaaaaaaaaaaaaaa", address: "10.0.0.1:2377")]
         return SystemInfo(
             id: "engine", name: "host1", containers: 1, containersRunning: 1, containersStopped: 0, images: 1,

@@ -27,6 +27,7 @@ extension Story {
         Story("containers", seconds: 10, needs: "docker"),
         Story("csi", seconds: 55, needs: "docker", "python3"),
         Story("daemon-crash", seconds: 60),
+        Story("daily", seconds: 50, needs: "git", "haproxy"),
         Story("dashboard-site", seconds: 40, needs: "haproxy", "python3"),
         Story("data-changes", seconds: 25, needs: "restic"),
         Story("data-guard", seconds: 35, needs: "docker", "btrfs", "restic"),

@@ -11,7 +11,7 @@ enum CommandScope: Sendable {
             "alert", "app", "capacity", "catalog", "cluster", "config", "dashboard", "data", "doctor", "explain", "job",
             "kv", "log", "node", "proxy", "rebalance", "route", "secret", "service", "stack", "status", "task",
             "template",
-            "timeline", "token", "user", "watch",
+            "timeline", "token", "user", "watch", "deploy", "rollback", "env", "open",
         ].map { [$0] }
         + [
             "backup": ["configure", "drill", "get", "ls", "pin", "restore", "run", "undo", "unpin", "verify"],
@@ -25,8 +25,12 @@ enum CommandScope: Sendable {
 
     init(of arguments: Arguments) {
         let isListed = Self.clusterPaths.contains { arguments.path.starts(with: $0) } || arguments.flag("cluster")
+        // With a name, these commands may mean a container of this node.
+        let isOfStack =
+            [["logs"], ["restart"], ["exec"]].contains(arguments.path)
+            && (arguments.positionals.isEmpty || arguments.flag("stack"))
         // `self` would be another node.
         let namesSelf = (arguments.positionals + arguments.values("node")).contains("self")
-        self = isListed && !namesSelf ? .cluster : .node
+        self = (isListed || isOfStack) && !namesSelf ? .cluster : .node
     }
 }

@@ -1,5 +1,6 @@
 import APIClient
 import Model
+import Platform
 
 /// A name that a command has not found, and that may be the name of a service or a stack instead.
 struct MistakenName {
@@ -17,7 +18,7 @@ struct MistakenName {
     static func explaining(_ failure: Failure, of path: [String], _ session: Session) async -> Failure {
         let patterns: [(Kind, Regex<(Substring, Substring)>)] = [
             (.container, #/No such container: (\S+)/#), (.service, #/service (\S+) not found/#),
-            (.stack, #/(?:stack not found:|there is no stack) ([\w-]+)(?:\. .*)?/#),
+            (.stack, #/(?:stack not found:|there is no stack) ([\w\/-]+)(?:\. .*)?/#),
         ]
         var failure = failure
         for (kind, pattern) in patterns {
@@ -39,14 +40,17 @@ struct MistakenName {
             let (parts, list) = kind == .container ? ("tasks", "ps") : ("services", "services")
             return "\(name) is a stack. Name one of its \(parts), which 'clusterctl stack \(list) \(name)' lists."
         }
-        let exact = services.filter { $0.name == name }
-        let lines = (exact.isEmpty ? services.filter { $0.name == "\($0.stack ?? "")_\(name)" } : exact).map {
+        let exact = services.filter { $0.name == ServiceSpelling(name).unqualified }
+        // kubectl writes deployment/web.
+        let key = String(name.cut(byte: "/").after ?? name[...])
+        let lines = (exact.isEmpty ? services.filter { $0.composeKey == key } : exact).map {
             spec -> String in
             let service = spec.name ?? ""
             let fact = "\(service) is a service\(spec.stack.map { " of the stack \($0)" } ?? "")."
             if let stack = spec.stack, takesServices {
-                return "\(fact) Run 'clusterctl stack \(verb) \(stack) \(name)'."
+                return "\(fact) Run 'clusterctl stack \(verb) \(stack) \(spec.composeKey ?? service)'."
             }
+            if ["exec", "port-forward"].contains(verb) { return "\(fact) Use that name." }
             if isShared || verb == "inspect" { return "\(fact) Run 'clusterctl service \(verb) \(service)'." }
             if takesServices, spec.mode?.global == nil, !spec.isJob {
                 return "\(fact) Run 'clusterctl service scale \(service)=\(verb == "stop" ? "0" : "N")'."

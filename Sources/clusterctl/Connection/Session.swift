@@ -27,11 +27,21 @@ struct Session: Sendable {
 
     func show(_ listing: Listing) throws { console.write(try listing.text(format, width: console.width)) }
 
-    /// Prints the objects of one node. Below a table on a terminal, it names the command that lists those of all nodes.
-    func show(_ listing: Listing, allNodes command: String) throws {
+    /// Prints the objects of one node, followed by `noteOtherNodes`.
+    func show(_ listing: Listing, allNodes command: String) async throws {
         try show(listing)
-        guard case .table = format, console.width != nil else { return }
-        console.warn("This list shows one node. For all nodes, run 'clusterctl \(command)'.")
+        await noteOtherNodes(command)
+    }
+
+    /// Says on standard error that a table shows one node, if the cluster has others. Formats for programs get no note.
+    ///
+    /// - Parameter command: the command that covers all nodes.
+    func noteOtherNodes(_ command: String) async {
+        // Workers and limited tokens are not given the number of nodes.
+        guard case .table = format, let swarm = try? await engine.fetch(SystemInfo.self, ["info"]).swarm,
+            swarm.localNodeState != .inactive, swarm.nodes != 1
+        else { return }
+        console.warn("This list shows only this node. For all nodes, run 'clusterctl \(command)'.")
     }
 
     /// Prints objects as `inspect` does: an array of JSON, or a template's line for each.

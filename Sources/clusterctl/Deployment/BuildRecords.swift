@@ -75,6 +75,13 @@ struct BuildRecords {
         }
     }
 
+    /// The builds whose images are not known to be from the current sources, and those that have such an image as a context.
+    var changed: [StackBuild] {
+        let stale = outdated(besides: []).map(\.build)
+        let keys = Set(stack.orderedBuilds.filter { stale.contains($0.build) }.map(\.key))
+        return stack.orderedBuilds.filter { !stack.buildSources(of: $0.key).isDisjoint(with: keys) }.map(\.build)
+    }
+
     /// Several services may use one image. Those that run an older build of it are found by `StackBuilds.leftBehind`.
     private func records(of build: StackBuild) -> [String] {
         stack.services.filter { $0.spec.namesImage(among: Set(build.names)) }.compactMap {

@@ -8,16 +8,20 @@ import Stacks
 enum StackBuilds {
     /// Builds the images that are missing, or all.
     ///
+    /// - Parameter changed: builds that run although their images exist.
     /// - Returns: the names of the images that were built, as nodes list them.
     static func run(
-        _ stack: Stack, _ state: StackState, all: Bool, _ session: Session
+        _ stack: Stack, _ state: StackState, all: Bool, changed: [StackBuild] = [], _ session: Session
     ) async throws -> Set<String> {
-        if all { try await checkSharing(of: stack, session) }
+        // The first build is allowed, as it is without `changed`: each node may have been given the image.
+        if all || !changed.isEmpty && !state.services(of: stack.name).isEmpty {
+            try await checkSharing(of: stack, session)
+        }
         // Several services may use one image.
         var built: [StackBuild] = []
         let chain = BuildChain(stack.orderedBuilds.map { ([$0.key], $0.build) })
         for (_, build) in chain.all where !built.contains(build) {
-            if !all, try await exists(build, of: stack, state, session) { continue }
+            if !all, !changed.contains(build), try await exists(build, of: stack, state, session) { continue }
             session.console.line("building \(build.image) from \(build.context)")
             let draft = try build.dockerfileText.map { try TemporaryFile(Array($0.utf8)) }
             try await Build.run(self.arguments(for: chain.prepared(build), dockerfile: draft?.path), in: session)

@@ -14,6 +14,8 @@ struct StackDeployment {
     private let files: ProjectFiles.Choice
     /// Whether images are built although they exist.
     var buildsAll = false
+    /// Whether images are built if their sources have changed.
+    var buildsChanged = false
     /// Whether all images are built, on a worker if there is one.
     var buildsOnWorker = false
     /// Whether the stack is a preview with a copy of data.
@@ -95,7 +97,12 @@ struct StackDeployment {
             of: &release, from: state, outdated: behind.keys)
         await warn(of: release.stack, changes, continuation, session)
         var builds = try await StackBuilds.missing(release.stack, state, session)
-        for (build, omission) in BuildRecords(of: defined.stack).outdated(besides: Set(builds.flatMap(\.names))) {
+        let records = BuildRecords(of: defined.stack)
+        if buildsChanged {
+            let due = buildsAll ? stack.orderedBuilds.map(\.build) : records.changed
+            for build in due where !builds.contains(where: { $0.image == build.image }) { builds.append(build) }
+        }
+        for (build, omission) in records.outdated(besides: Set(builds.flatMap(\.names))) {
             if buildsOnWorker { builds.append(build) } else { release.stack.omissions.append(omission) }
         }
         release.stack.omissions += behind.omissions
@@ -187,7 +194,8 @@ struct StackDeployment {
             digests = result.digests
             built = Set(digests.keys)
         } else {
-            built = try await StackBuilds.run(stack, check.state, all: buildsAll, session)
+            built = try await StackBuilds.run(
+                stack, check.state, all: buildsAll, changed: buildsChanged ? records.changed : [], session)
         }
         records.record(built, in: &defined.stack)
         try await layers.send(for: &defined.stack, session)

@@ -91,7 +91,10 @@ struct ArgumentParser {
         }
         if !isOpen, count > syntax.positionals.count {
             let surplus = arguments.positionals[syntax.positionals.count]
-            let hint = syntax.trailing == nil ? "" : ". Put the command after '--'"
+            var hint = syntax.trailing == nil ? "" : ". Put the command after '--'"
+            if syntax.path == Deploy.syntax.path {
+                hint = ". It deploys all services that have changed. To name the stack, use --stack"
+            }
             throw error("unexpected argument '\(surplus)'\(hint)")
         }
     }
@@ -101,7 +104,7 @@ struct ArgumentParser {
     /// In Compose, Heroku and Kamal, these commands of Docker need no argument and mean the whole application.
     private var stackHint: String {
         guard let verb = syntax.path.last, CommandTree.command([verb])?.syntax.path == syntax.path,
-            ["logs", "start", "stop", "restart", "kill", "rm", "pull", "build", "run", "exec"].contains(verb)
+            ["start", "stop", "kill", "rm", "pull", "build", "run"].contains(verb)
         else { return "" }
         return ". For a stack, use " + CommandHints.quoted(CommandHints.lines(for: ["stack", verb]))
     }

@@ -8,6 +8,7 @@ enum CommandAliases {
 
     static let commands: [String: String] = [
         "ps": "container ls", "container ps": "container ls", "images": "image ls", "rmi": "image rm",
+        "up": "deploy", "releases": "stack releases", "scale": "service scale",
         "kv set": "kv put", "job dispatch": "job run", "job logs": "service logs", "app uninstall": "stack rm",
         "stack up": "stack deploy", "stack down": "stack rm", "stack history": "stack releases",
         "stack versions": "stack releases", "service history": "service versions",
@@ -16,7 +17,7 @@ enum CommandAliases {
 
     /// The verbs that mean the same with their noun and without it.
     static let optionalNouns: KeyValuePairs<String, [String]> = [
-        "container": ["start", "stop", "restart", "kill", "rm", "pause", "unpause", "rename", "wait", "port"],
+        "container": ["start", "stop", "kill", "rm", "pause", "unpause", "rename", "wait", "port"],
         "container": ["run", "exec", "attach", "cp", "top", "stats", "commit"],
         "image": ["pull", "push", "tag", "save", "load", "build"], "service": ["exec", "port-forward", "explain"],
         "task": ["exec"], "system": ["info", "events"], "cluster": ["init", "join", "status"],

@@ -4,30 +4,36 @@ import Platform
 enum CommandHints {
     /// Our command lines, each with the guesses that lead to it.
     static let table: KeyValuePairs<String, String> = [
-        "stack deploy":
-            "up, compose, deploy, redeploy, apply, stack apply, stack create, stack update, app boot, accessory boot",
+        "deploy": "compose, compose up, launch, redeploy, apply, container push, container release, deploy --wait",
+        "deploy --resolve-image always": "deploy --pull",
+        "restart": "deploy --force-recreate, rollout restart, ps restart, dyno restart, machine restart",
+        "rollback": "rollout undo, releases rollback",
+        "env": "config get",
+        "env set NAME=VALUE": "set env, config set",
+        "env set --secret NAME=VALUE": "secrets set",
+        "env set --secret --env-file FILE": "secrets import",
+        "env unset NAME": "config unset, secrets unset",
+        "open": "stack open",
+        "stack deploy": "stack apply, stack create, stack update, app boot, accessory boot",
         "stack deploy --build": "stack build, stack watch",
         "stack plan": "diff, stack deploy --plan, stack deploy --dry-run",
         "stack ls": "ls, list, get",
         "stack ps":
-            "details, stack status, stack info, stack inspect, stack images, app details, app containers, rollout status",
+            "details, stack status, stack info, stack inspect, stack images, app details, app containers, rollout status, machine ls, machine status",
         "stack stop": "down, compose down, compose rm, stack kill, stack pause",
         "stack start": "stack unpause, stack resume",
-        "stack restart": "rollout restart, ps restart, accessory reboot",
+        "stack restart": "accessory reboot",
         "stack rm":
             "down, delete, remove, destroy, uninstall, undeploy, compose down, addons destroy, stack destroy, stack uninstall, stack undeploy",
         "stack upgrade": "upgrade, update, stack pull, stack update",
         "stack releases": "history, app version, rollout, rollout history",
-        "stack rollback": "rollout undo, releases rollback, stack undo",
-        "stack env ls STACK": "env, config get",
-        "stack env set STACK NAME=VALUE": "env set, env push, set env, config set",
-        "stack env unset STACK NAME": "env unset, config unset",
+        "stack rollback": "stack undo",
         "stack edit": "patch, config edit, domains add, domains remove, route add, route rm",
         "stack run": "console, run detached, service run",
         "service deploy": "deploy, create, service create, service run, service up",
         "service ls": "ls, list, get, stack port",
         "service ps": "service status, service tasks, rollout status",
-        "service scale": "stack scale, ps scale, service start",
+        "service scale": "stack scale, ps scale, dyno scale, service start, service scale --replicas",
         "service scale SERVICE=0": "service stop, service kill, service down, ps stop",
         "service update": "update, set, patch, label, annotate, service edit, service env, service upgrade",
         "service update SERVICE --image IMAGE": "set image",
@@ -48,14 +54,14 @@ enum CommandHints {
         "container diff": "diff",
         "container export": "export",
         "container update": "update",
-        "exec": "shell, ssh, debug, ps exec",
+        "exec": "shell, ssh, debug, ps exec, pg psql, postgres connect",
         "image history": "history, image inspect",
         "image ls --format json": "image inspect",
         "image import": "container import", "image save": "image export",
         "image push": "stack push",
         "app install": "addons create, addons add",
         "app search": "addons",
-        "route ls": "open, certs, stack open",
+        "route ls": "certs",
         "route logs": "proxy logs",
         "proxy inspect": "proxy details, proxy status",
         "proxy update --accept-terms": "certs auto, proxy boot",
@@ -111,8 +117,6 @@ enum CommandHints {
         }
         if words.starts(with: ["pg", "backups"]) { words.removeFirst() }
         guard let first = words.first else { return [] }
-        // As the first word, `deploy` is a verb, and not kubectl's short form of a noun.
-        if first == "deploy" { return listed([first]) ?? [] }
         let second = words.dropFirst().first { !$0.hasPrefix("-") }
         guard second != nil || CommandTree.verbs(of: first).isEmpty else { return [] }
         let verb = second.map { CommandAliases.verbs[$0] ?? $0 } ?? "ls"

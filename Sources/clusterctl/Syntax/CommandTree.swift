@@ -7,6 +7,7 @@ enum CommandTree {
         Init.self, Join.self, Leave.self, Status.self, DataList.self, Doctor.self,
         Version.self,
         Completion.self,
+        Deploy.self, Rollback.self, Restart.self, Env.self, Open.self,
         Login.self, Logout.self, DashboardCommand.self,
         ContainerRun.self, ContainerExec.self, PortForward.self, ContainerAttach.self, ContainerCopy.self, Logs.self,
         Top.self,

@@ -95,6 +95,7 @@ struct CompletionTarget: Equatable {
         case "context": .context
         case "volumes-from": .container
         case "service": .service
+        case "stack": .stack
         default: nil
         }
     }
@@ -109,6 +110,7 @@ struct CompletionTarget: Equatable {
             default: break
             }
         }
+        if [["logs"], ["restart"], ["exec"]].contains(path) { return .container }
         guard name == "name" else { return Kind(rawValue: name) }
         // A command that makes an object wants a new name. `deploy` also changes a service.
         return ["create", "tag", "rename", "import"].contains(path.last) ? nil : Kind(rawValue: path[0])

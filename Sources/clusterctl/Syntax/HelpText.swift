@@ -4,22 +4,23 @@ import Platform
 enum HelpText {
     static let examples: [Syntax.Example] = [
         .init("clusterctl init", "Make this host a cluster"),
-        .init("clusterctl stack deploy shop", "Deploy the compose.yaml in the current directory as the stack shop"),
+        .init("clusterctl deploy", "Deploy the compose.yaml of this directory"),
         .init("clusterctl service deploy web --image nginx --publish 8080:80", "Run one image, on port 8080"),
-        .init("clusterctl stack logs shop --follow", "Watch the output of a stack"),
+        .init("clusterctl logs --follow", "Follow the logs of its services"),
     ]
 
     /// The commands of daily work, with descriptions that fit one line.
     static let daily: KeyValuePairs<String, String> = [
         "status": "Show nodes, services and alerts at a glance",
-        "stack deploy": "Create or update a stack from Compose files",
+        "deploy": "Build and deploy the Compose project in this directory",
+        "logs": "Show the logs of the project, or of one service",
+        "exec": "Run a command or a shell in a service or container",
+        "env": "List or change the variables of the project",
+        "restart": "Restart the project, or one service",
+        "rollback": "Return the project to an earlier release",
+        "open": "Open the project in a browser",
         "stack ls": "List stacks",
         "stack ps": "Show where the tasks of a stack run, and their states",
-        "stack logs": "Show the logs of a stack",
-        "stack exec": "Run a command in a running service of a stack",
-        "stack env": "Set or list the variables of a stack",
-        "stack restart": "Restart the services of a stack",
-        "stack rollback": "Roll a stack back to an earlier release",
         "service deploy": "Run an image as a service, without a Compose file",
         "app install": "Install an application from a template",
         "dashboard": "Open the dashboard in a browser",

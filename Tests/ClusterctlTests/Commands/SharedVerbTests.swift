@@ -35,19 +35,15 @@ import Testing
     @Test(arguments: [
         (["ps"], "task ls"), (["volume", "ls"], "volume ls --cluster"), (["images"], "image ls --cluster"),
     ])
-    func onlyATableOnATerminalSaysThatItShowsOneNode(_ words: [String], _ all: String) async throws {
+    func tableSaysThatItShowsOneNodeIfThereAreOthers(_ words: [String], _ all: String) async throws {
         let daemon = try StandInDaemon()
-        func note(_ options: [String], width: Int?) async -> String {
-            let recording = RecordingConsole()
-            var console = recording.console
-            console.width = width
-            _ = await Clusterctl.run(
-                words + options, environment: ["CLUSTER_HOST": "\(daemon.address)"], console: console)
-            return recording.error
-        }
-        #expect(await note([], width: 80) == "This list shows one node. For all nodes, run 'clusterctl \(all)'.\n")
-        #expect(await note(["-q"], width: 80) == "")
-        #expect(await note(["--format", "json"], width: 80) == "")
+        let note = "This list shows only this node. For all nodes, run 'clusterctl \(all)'.\n"
+        #expect(await daemon.run(words).error == note)
+        #expect(await daemon.run(words + ["-q"]).error == "")
+        #expect(await daemon.run(words + ["--format", "json"]).error == "")
+        daemon.state.withLock { $0.nodes.removeLast(1) }
         #expect(await daemon.run(words).error == "")
+        daemon.state.withLock { $0.isManager = false }
+        #expect(await daemon.run(words).error == note)
     }
 }

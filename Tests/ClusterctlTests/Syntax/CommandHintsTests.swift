@@ -15,19 +15,23 @@ import Testing
         ("pull nginx", "image pull"),
         ("tag a b", "image tag"), ("container exec -it web sh", "exec"), ("image build .", "build"),
         ("system info", "info"), ("node cordon host1", "node pause"),
+        ("up -d --build", "deploy"), ("deploy -p shop -f a.yaml", "deploy"), ("logs -f", "logs"),
+        ("logs -a shop", "logs"), ("logs web db", "logs"), ("restart", "restart"), ("rollback v3", "rollback"),
+        ("exec -T web psql", "exec"), ("exec web", "exec"), ("env", "env"), ("open", "open"),
+        ("releases", "stack releases"), ("scale web=3", "service scale"),
     ]
 
     private static let hinted: [(String, String)] = [
         // Compose
-        ("up -d", "stack deploy"), ("down", "stack stop"), ("down", "stack rm"), ("compose up", "stack deploy"),
+        ("up --force-recreate", "restart"), ("down", "stack stop"), ("down", "stack rm"), ("compose up", "deploy"),
         ("compose -f a/b.yaml -p shop logs web", "stack logs"), ("compose exec web sh", "stack exec"),
         ("compose pull", "stack upgrade"), ("compose build", "stack deploy --build"), ("compose top", "top"),
         ("compose cp a b", "cp"), ("stack pull", "stack upgrade"), ("stack scale web=2", "service scale"),
-        ("pull", "stack upgrade"), ("logs -f", "stack logs"), ("restart", "stack restart"),
+        ("pull", "stack upgrade"),
         ("build", "stack deploy --build"), ("stack up --dry-run", "stack plan"),
         ("stack up -p shop", "stack deploy [STACK]"),
         // Docker
-        ("docker ps", "container ls"), ("docker compose up", "stack deploy"),
+        ("docker ps", "container ls"), ("docker compose up", "deploy"),
         ("inspect web", "container inspect"), ("search nginx", "image search"),
         ("service create nginx", "service deploy"), ("service stop web", "service scale SERVICE=0"),
         ("swarm init", "init"), ("swarm join", "join"), ("swarm leave", "leave"), ("swarm unlock", "unlock"),
@@ -38,28 +42,31 @@ import Testing
         ("get pods", "task ls"), ("get -A deploy", "service ls"), ("get nodes", "node ls"), ("get ingress", "route ls"),
         ("nodes", "node ls"), ("describe pod/web", "task inspect"), ("delete deployment web", "service rm"),
         ("delete pod web", "container rm"), ("create secret generic", "secret create"),
-        ("create deployment web", "service deploy"), ("apply -f a.yaml", "stack deploy"),
-        ("scale deployment/web", "service scale"), ("rollout undo", "stack rollback"),
-        ("rollout restart", "stack restart"), ("set image", "service update"), ("drain host1", "node drain"),
+        ("create deployment web", "service deploy"), ("apply -f a.yaml", "deploy"),
+        ("scale deployment/web --replicas=3", "service scale"), ("rollout undo", "rollback"),
+        ("rollout restart", "restart"), ("set image", "service update"), ("drain host1", "node drain"),
         ("rollout undo", "service rollback"), ("rollout restart", "service restart"),
         ("uncordon host1", "node activate"), ("config use-context a", "context use"),
         // Heroku
         ("apps", "stack ls"), ("apps:create", "stack deploy"), ("apps:destroy", "stack rm"),
-        ("config:set A=1", "stack env set"), ("config:unset A", "stack env unset"), ("ps:scale web=2", "service scale"),
-        ("releases", "stack releases"), ("domains", "route ls"),
+        ("config:set A=1", "env set"), ("config:unset A", "env unset"), ("ps:scale web=2", "service scale"),
+        ("releases:rollback v3", "rollback"), ("pg:psql", "exec"), ("apps:open", "open"), ("domains", "route ls"),
         ("domains:add a", "service update SERVICE --route-add"), ("addons:create", "app install"),
         ("maintenance:on", "service update SERVICE --route-opt maintenance=true"),
         ("maintenance:off", "service update SERVICE --route-opt-rm maintenance"), ("pg:backups:capture", "backup run"),
-        ("pg:backups:restore", "backup restore"), ("logs -a shop", "stack logs"), ("auth:login", "user login"),
+        ("pg:backups:restore", "backup restore"), ("auth:login", "user login"),
+        // Fly
+        ("launch", "deploy"), ("ssh console", "exec"), ("secrets set A=1", "env set --secret"),
+        ("machine list", "stack ps"),
         // Kamal
-        ("setup", "cluster create"), ("deploy", "stack deploy"), ("redeploy", "stack deploy"),
-        ("rollback 3", "stack rollback"), ("details", "stack ps"), ("app boot", "stack deploy"),
+        ("setup", "cluster create"), ("redeploy", "deploy"),
+        ("details", "stack ps"), ("app boot", "stack deploy"),
         ("accessory logs db", "stack logs"), ("proxy logs", "route logs"), ("registry login", "login"),
         ("audit", "timeline"), ("prune all", "system prune"), ("remove", "stack rm"), ("secrets", "secret ls"),
     ]
 
     private static let opposites: [(String, String)] = [
-        ("up", "cp"), ("app unistall", "install"), ("stack undeploy", "deploy"), ("service undeploy", "deploy"),
+        ("app unistall", "install"), ("stack undeploy", "deploy"), ("service undeploy", "deploy"),
         ("node unpause", "pause"), ("node undrain", "drain"), ("node deactivate", "activate"),
         ("volume attach", "detach"), ("volume unbind", "bind"), ("image untag", "tag"), ("image unload", "load"),
         ("image export", "import"), ("container import", "export"), ("export", "import"),
@@ -111,7 +118,7 @@ import Testing
         for (ours, guesses) in CommandHints.table {
             for guess in guesses.split(separator: ", ") {
                 // With a space, these commands of Heroku would be ours.
-                let typed = String(guess).replacing(#/^(ps|run)\s/#) { "\($0.1):" }
+                let typed = String(guess).replacing(#/^(ps|run|releases)\s/#) { "\($0.1):" }
                 let named = refusal(typed).drop { $0 != "." }.matches(of: #/'clusterctl ([^'\[]+)/#).map {
                     String($0.1)
                 }

@@ -44,7 +44,7 @@ import Testing
         #expect(try path(line).0 == command)
     }
 
-    @Test(arguments: ["service create --name web nginx", "deploy web", "swarm init", "swarm join-token worker"])
+    @Test(arguments: ["service create --name web nginx", "apply -f a.yaml", "swarm init", "swarm join-token worker"])
     func commandsWithOtherArgumentsAreNamed(_ line: String) {
         let error = #expect(throws: UsageError.self) { try path(line) }
         #expect(error?.message.contains("Use 'clusterctl ") == true, "\(String(describing: error))")

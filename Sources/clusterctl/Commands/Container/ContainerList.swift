@@ -28,7 +28,7 @@ enum ContainerList: Command {
         let listing = listing(
             containers, now: session.now, isTruncated: !arguments.flag("no-trunc"), hasSizes: arguments.flag("size"))
         if arguments.flag("quiet") { return session.console.write(listing.ids) }
-        try session.show(listing, allNodes: "task ls")
+        try await session.show(listing, allNodes: ProjectStack.hasComposeFile ? "stack ps" : "task ls")
     }
 
     static func listing(_ containers: [JSONValue], now: Timestamp, isTruncated: Bool, hasSizes: Bool = false) -> Listing

@@ -29,6 +29,12 @@ enum ContainerRun: Command {
         if arguments.flag("tty"), arguments.flag("interactive"), !isDetached, !session.input.isTerminal {
             throw Failure("the input device is not a TTY", hint: "Leave out -t to use piped input.")
         }
+        let image = arguments.positionals[0]
+        if ProjectStack.hasService(image), let stack = ProjectStack.ofDirectory {
+            session.console.warn(
+                "Note: this runs the image \(image). For the service, run 'clusterctl stack run \(stack) \(image) COMMAND'."
+            )
+        }
         let id = try await ContainerCreate.create(arguments, in: session, isDetached: isDetached)
         if isDetached {
             try await start(id, in: session)

@@ -20,6 +20,7 @@ enum ContainerStats: Command {
         let isRepeated = !arguments.flag("no-stream")
         // Drawn over where a person looks on, from the top as docker does it.
         let isDrawn = isRepeated && session.console.width != nil
+        if arguments.positionals.isEmpty, !isDrawn { await session.noteOtherNodes("top") }
         repeat {
             let names = arguments.positionals.isEmpty ? try await all(arguments, session) : arguments.positionals
             let figures = try await figures(of: names, session)
@@ -27,6 +28,7 @@ enum ContainerStats: Command {
             if isDrawn {
                 let text = try listing.text(session.format, width: session.console.width)
                 session.console.write("\u{1b}[H" + text.replacing("\n", with: "\u{1b}[K\n") + "\u{1b}[J")
+                if arguments.positionals.isEmpty { await session.noteOtherNodes("top") }
             } else {
                 try session.show(listing)
             }

@@ -23,7 +23,7 @@ enum ImageList: Command {
         let images = try await session.engine.fetch([Fetched<ImageSummary>].self, ["images", "json"])
         let listing = listing(images, now: session.now, isTruncated: !arguments.flag("no-trunc"))
         if arguments.flag("quiet") { return session.console.write(listing.ids) }
-        try session.show(listing, allNodes: "image ls --cluster")
+        try await session.show(listing, allNodes: "image ls --cluster")
     }
 
     /// One row for each name; nodes by their names.

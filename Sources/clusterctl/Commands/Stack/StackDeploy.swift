@@ -34,25 +34,35 @@ enum StackDeploy: Command {
         ])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
-        // Standard input can be read only once.
-        let files = ["compose-file", "env-file", "bundle"].flatMap(arguments.values)
-        guard !files.contains("-") else { return try await deploy(arguments, session) }
-        try await Retry.whileOvertaken { try await deploy(arguments, session) }
+        try await retrying(arguments) {
+            try await StackFileArguments.withDefinition(arguments, session) { definition, files in
+                try await deployment(of: definition, files: files, arguments, session).run(in: session)
+            }
+        }
     }
 
-    private static func deploy(_ arguments: Arguments, _ session: Session) async throws {
-        let refreshesImages = try arguments.choice("resolve-image", of: ["changed", "always"]) == "always"
-        try await StackFileArguments.withDefinition(arguments, session) { definition, files in
-            var release = try release(of: definition, arguments)
-            release.timeoutNanoseconds = try arguments.nanoseconds("timeout") ?? release.timeoutNanoseconds
-            var deployment = StackDeployment(release, files: files, arguments)
-            deployment.buildsAll = arguments.flag("build")
-            deployment.buildsOnWorker = arguments.flag("bundle")
-            if deployment.buildsOnWorker { deployment.logins = definition.logins }
-            deployment.refreshesImages = refreshesImages
-            deployment.renewal = try await VolumeRenewal(arguments, session)
-            try await deployment.run(in: session)
-        }
+    /// Starts a deployment again if another one has changed the stack first.
+    static func retrying(_ arguments: Arguments, _ deploy: () async throws -> Void) async throws {
+        _ = try arguments.choice("resolve-image", of: ["changed", "always"])
+        // Standard input can be read only once.
+        let files = ["compose-file", "env-file", "bundle"].flatMap(arguments.values)
+        guard !files.contains("-") else { return try await deploy() }
+        try await Retry.whileOvertaken(deploy)
+    }
+
+    /// The deployment with the options of this command.
+    static func deployment(
+        of definition: StackDefinition, files: ProjectFiles.Choice, _ arguments: Arguments, _ session: Session
+    ) async throws -> StackDeployment {
+        var release = try release(of: definition, arguments)
+        release.timeoutNanoseconds = try arguments.nanoseconds("timeout") ?? release.timeoutNanoseconds
+        var deployment = StackDeployment(release, files: files, arguments)
+        deployment.buildsAll = arguments.flag("build")
+        deployment.buildsOnWorker = arguments.flag("bundle")
+        if deployment.buildsOnWorker { deployment.logins = definition.logins }
+        deployment.refreshesImages = arguments.value("resolve-image") == "always"
+        deployment.renewal = try await VolumeRenewal(arguments, session)
+        return deployment
     }
 
     /// The release with `--prune` and `--update-files`, which `stack plan` has too.

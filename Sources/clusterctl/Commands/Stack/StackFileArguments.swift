@@ -126,7 +126,8 @@ enum StackFileArguments {
         }
     }
 
-    private static func name(_ arguments: Arguments, _ session: Session) async throws -> String {
+    /// The name that the command line gives the stack, or else that of the project.
+    static func name(_ arguments: Arguments, _ session: Session) async throws -> String {
         if let name = arguments.positionals.first { return name }
         let (name, former) = try defaultName(arguments)
         guard let former, former != name else { return name }
@@ -154,7 +155,7 @@ enum StackFileArguments {
     }
 
     /// The project may need variables of its stack, which are found by its name. Any values do, unless the name depends on them.
-    private static func projectForName(_ arguments: Arguments) throws -> Project {
+    static func projectForName(_ arguments: Arguments) throws -> Project {
         do { return try project(arguments, name: nil).0 } catch {
             let trials = ["1", "2"].compactMap { value in
                 try? project(arguments, name: nil, skipsEnvFiles: true) { _ in value }.0

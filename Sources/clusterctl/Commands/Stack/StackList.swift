@@ -74,16 +74,16 @@ enum StackServiceNames {
         guard !names.isEmpty else { return services }
         var seen: Set<String> = []
         return try names.map { name in
-            guard
-                let service = services.first(where: { $0.name == "\(stack)_\(name)" })
-                    ?? services.first(where: { $0.name == name })
-            else {
-                throw Failure(
-                    "the stack \(stack) has no service \(name)",
-                    hint: "Run 'clusterctl stack services \(stack)' to list them.")
+            guard let service = try ServiceSpelling(name).service(among: services, in: stack) else {
+                throw missing(name, in: stack)
             }
             return service
         }.filter { seen.insert($0.id).inserted }
+    }
+
+    static func missing(_ name: String, in stack: String) -> Failure {
+        Failure(
+            "the stack \(stack) has no service \(name)", hint: "Run 'clusterctl stack services \(stack)' to list them.")
     }
 
     static func missing(_ stack: String) -> Failure {

@@ -9,7 +9,7 @@ enum SystemUsage: Command {
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
         let usage = try await session.engine.fetch(JSONValue.self, ["system", "df"])
-        guard arguments.flag("verbose") else { return try session.show(summary(usage)) }
+        guard arguments.flag("verbose") else { return try await session.show(summary(usage), allNodes: "data") }
         for (name, member, size) in [
             ("Images", "Images", ["Size"]), ("Containers", "Containers", ["SizeRw"]),
             ("Volumes", "Volumes", ["UsageData", "Size"]),
@@ -22,6 +22,7 @@ enum SystemUsage: Command {
             }
             session.console.line(FieldList.text(rows))
         }
+        await session.noteOtherNodes("data")
     }
 
     static func summary(_ usage: JSONValue) -> Listing {

@@ -32,7 +32,7 @@ enum VolumeList: Command {
                 return .init(cells: [volume["Driver"]?.text ?? "", name], object: volume, id: name)
             })
         if arguments.flag("quiet") { return session.console.write(listing.ids) }
-        try session.show(listing, allNodes: "volume ls --cluster")
+        try await session.show(listing, allNodes: "volume ls --cluster")
     }
 
     static func clusterListing(_ volumes: [Fetched<VolumeSummary>]) -> Listing {

@@ -1,11 +1,9 @@
-import Model
-
 /// Runs a command in a running task of a stack.
 enum StackExec: Command {
     static let syntax = Syntax(
         path: ["stack", "exec"], summary: "Run a command in a running task of a stack's service",
         positionals: StackRun.syntax.positionals,
-        options: [.flag("no-tty", short: "T", "Do not allocate a terminal (TTY)")] + ContainerExec.syntax.options,
+        options: ContainerExec.syntax.options.filter { $0.name != ProjectStack.option.name },
         trailing: "COMMAND ARG...", passesOn: true,
         notes: [
             "The command reads standard input, and gets a terminal if this command has one. Its exit status is returned."
@@ -17,16 +15,9 @@ enum StackExec: Command {
         guard !arguments.trailing.isEmpty else {
             throw arguments.usage("missing argument: give STACK, SERVICE and COMMAND")
         }
-        let names = arguments.positionals
-        var exec = arguments
-        exec.positionals = try await StackServiceNames.choose([names[1]], of: names[0], session).map {
-            $0.name ?? $0.id
-        }
-        exec.values["interactive"] = ["true"]
-        if session.input.isTerminal, session.console.width != nil, !arguments.flag("detach") {
-            exec.values["tty"] = ["true"]
-        }
-        if arguments.flag("no-tty") { exec.values["tty"] = nil }
+        var exec = ContainerExec.attaching(arguments, session)
+        exec.values["stack"] = [arguments.positionals[0]]
+        exec.positionals = [arguments.positionals[1]]
         try await ContainerExec.run(exec, in: session)
     }
 }

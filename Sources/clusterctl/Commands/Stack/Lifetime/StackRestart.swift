@@ -18,9 +18,11 @@ enum StackRestart: Command {
     static func run(_ given: Arguments, in session: Session) async throws {
         var arguments = try StackFileArguments.naming(given)
         let (stack, named) = (arguments.positionals[0], Array(arguments.positionals.dropFirst()))
-        let names = try await session.engine.servicesToRestart(in: stack, named: named).compactMap(\.name)
+        let chosen = named.isEmpty ? [] : try await StackServiceNames.choose(named, of: stack, session)
+        let names = try await session.engine.servicesToRestart(in: stack, named: chosen.compactMap(\.name)).compactMap(
+            \.name)
         if !named.isEmpty {
-            for service in try await StackServiceNames.choose(named[...], of: stack, session) {
+            for service in chosen {
                 guard let obstacle = service.spec.restartObstacle else { continue }
                 session.console.warn(of: ["\(service.name ?? service.id) is not restarted: \(obstacle)"])
             }

@@ -114,9 +114,12 @@ enum StackEdit: Command {
     /// The names that services have in the files, from these or else from their names in the cluster.
     static func keys(of services: [String], in stack: String, _ session: Session) async throws -> [String] {
         guard !services.isEmpty else { return [] }
-        let present = try await session.engine.services(inStack: stack).compactMap(\.name)
-        return services.map { name in
-            present.contains("\(stack)_\(name)") ? name : name.after(bytes: stack + "_").map(String.init) ?? name
+        let present = try await session.engine.services(inStack: stack)
+        return try services.map { text in
+            let name = ServiceSpelling(text)
+            // The files may have a service that is not deployed.
+            return try name.service(among: present, in: stack)?.spec.composeKey
+                ?? name.unqualified.after(bytes: stack + "_").map(String.init) ?? text
         }
     }
 
