@@ -51,6 +51,7 @@ services:
         martlet.action.connect: member connect
         martlet.action.disconnect: member disconnect
         martlet.action.import: /usr/local/bin/import-database
+        martlet.action.clone: /usr/local/bin/import-database
         martlet.action.restore: archive_id
         martlet.action.restore.network: "true"
 

@@ -16,6 +16,7 @@ services:
         martlet.action.connect: sh /action connect
         martlet.action.disconnect: sh /action disconnect
         martlet.action.import: sh /action import
+        martlet.action.clone: sh /action clone
         martlet.action.restore: archive_id
         martlet.action.restore.network: "true"
 volumes:
