@@ -36,6 +36,7 @@ package struct ReleaseFeature: LeaderFeature {
         ReleaseRoutes.register(in: &leader)
         StackSettingsRoutes.register(in: &leader)
         StackUpgradeRoutes.register(in: &leader)
+        StagingRoutes.register(in: &leader)
         StackRestoreRoutes.register(in: &leader)
         StackKeyRoutes.register(in: &leader)
         OwnerRoutes.register(in: &leader)
@@ -57,6 +58,7 @@ package struct ReleaseFeature: LeaderFeature {
             if service.spec.isOneTimeCommand { try view.snapshot.refuseMixedData(in: stack) }
         }
         try PreviewRules.check(service.spec, view.snapshot)
+        try StagingRules.check(service.spec, view.snapshot)
         try StackKeyRules.check(service.spec, after: former?.spec, in: view)
     }
 

@@ -4,6 +4,11 @@ import Platform
 /// A project as its Compose files describe it: merged, with variables replaced, short forms written out, and without services whose
 /// profiles are off.
 public struct Project: Sendable {
+    /// The names of the file with the settings for a staging stack, in order of preference.
+    public static let stagingFiles = [
+        "compose.staging.yaml", "compose.staging.yml", "docker-compose.staging.yml", "docker-compose.staging.yaml",
+    ]
+
     var settings: Setting
     /// The variables of `.env` files. The environment takes precedence over them.
     public let variables: [String: String]
@@ -15,6 +20,10 @@ public struct Project: Sendable {
     public internal(set) var notices: [Notice]
     /// The names of the variables that its files ask for.
     public internal(set) var variableNames: Set<String>
+    /// The names of those that the settings of builds ask for.
+    public let buildVariableNames: Set<String>
+    /// The services whose builds the staging file changes.
+    public let stagingBuilds: Set<String>
     /// Nil for a very large project.
     public let inputs: ProjectInputs?
     /// The IDs of the leaves that the override sets.
@@ -34,6 +43,11 @@ public struct Project: Sendable {
         public var service: String?
         /// Instead of `.env` beside the first file.
         public var environmentFiles: [String] = []
+        /// True reads one of `stagingFiles` beside the first file, after all others. Needs `CommandLevel.staging`, as does the next.
+        public var isStaging: Bool?
+        /// True leaves out the env files that neither `environmentFiles` nor the staging file names, apart from `COMPOSE_*` in
+        /// `.env`. They may have the passwords of production. `ProjectSources.variablesInPlaceOf` replaces them.
+        public var ignoresEnvFiles: Bool?
 
         public init(files: [String], name: String? = nil) {
             self.files = files
@@ -46,6 +60,8 @@ public struct Project: Sendable {
             case profiles = "Profiles"
             case service = "Service"
             case environmentFiles = "EnvironmentFiles"
+            case isStaging = "Staging"
+            case ignoresEnvFiles = "IgnoresEnvFiles"
         }
     }
 
@@ -74,15 +90,17 @@ public struct Project: Sendable {
         }
         let typed = Folders(project: sources.folder, home: sources.variable("HOME"))
         var loader = ProjectLoader(sources: sources)
+        loader.ignoresEnvFiles = request.ignoresEnvFiles == true
         var scope = ProjectLoader.Scope(folders: typed, variables: [:])
         let named = request.environmentFiles.map(typed.resolve)
         // These files may set COMPOSE_FILE, so they are read first.
         let early = named.isEmpty && request.files.isEmpty ? [typed.resolve(".env")] : named
         scope.variables = try loader.variables(of: early, isRequired: !named.isEmpty, in: scope)
         let files = request.files.isEmpty ? try loader.defaultFiles(in: scope) : request.files
-        let paths = files.map { $0 == "-" ? $0 : typed.resolve($0) }
+        var paths = files.map { $0 == "-" ? $0 : typed.resolve($0) }
         folder = paths[0] == "-" ? sources.folder : Files.parent(of: paths[0])
         scope.folders.project = folder
+        if request.isStaging == true { paths = try loader.addingStagingFile(in: folder, to: paths) }
         let own = scope.folders.resolve(".env")
         if named.isEmpty, early != [own] {
             let more = try loader.variables(of: [own], isRequired: false, in: scope)
@@ -97,6 +115,8 @@ public struct Project: Sendable {
         let active = try loader.activated(merged, profiles: profiles)
         settings = try loader.withFiles(active, in: scope)
         emptyFiles = loader.emptyFiles
+        buildVariableNames = loader.buildVariableNames
+        stagingBuilds = loader.stagingBuilds
         let objects = ["secrets", "configs"].flatMap { [settings] in settings[$0]?.fields?.entries ?? [] }
         variableNames = asked.union(objects.compactMap { $0.value["environment"]?.text })
         // Such files often have passwords for other programs.

@@ -9,7 +9,8 @@ enum CommandScope: Sendable {
     static let clusterPaths: [[String]] =
         [
             "alert", "app", "capacity", "catalog", "cluster", "config", "dashboard", "data", "doctor", "explain", "job",
-            "kv", "log", "node", "proxy", "rebalance", "route", "secret", "service", "stack", "status", "task",
+            "kv", "log", "node", "proxy", "rebalance", "route", "secret", "service", "stack", "staging", "status",
+            "task",
             "template",
             "timeline", "token", "user", "watch", "deploy", "rollback", "env", "open",
         ].map { [$0] }

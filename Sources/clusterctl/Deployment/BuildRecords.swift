@@ -52,9 +52,12 @@ struct BuildRecords {
     /// Labels the services whose images were built.
     ///
     /// - Parameter built: the names of those images.
-    func record(_ built: Set<String>, in stack: inout Stack) {
+    func record(_ built: Set<String>, in stack: inout Stack) throws {
+        let staged = built.isEmpty ? nil : try self.stack.stagingBuilds?.labels(in: self.stack)
         for (index, service) in stack.services.enumerated() where service.spec.namesImage(among: built) {
             stack.services[index].spec.labels?[Stack.sourcesLabel] = try? current[service.key]?.get()
+            stack.services[index].spec.labels?[PinnedImage.stagingBuildLabel] =
+                staged?[service.spec.pinnedImage.familiarName]
         }
     }
 

@@ -168,8 +168,10 @@ struct CommitDeployment {
             for line in dockerfile.split(byte: "\n") { session.console.line("    \(line)") }
         }
         var release = project.definition.release(prunes: true)
-        // A commit that has not worked yet is deployed as a whole.
-        if keepsChanges, releases.lastComplete != nil, releases.inForce?.source == source {
+        // A commit that has not worked yet is deployed as a whole, and so is one whose services a refresh has removed.
+        if keepsChanges, releases.lastComplete != nil, releases.inForce?.source == source,
+            settings.stack.staging?.isRefreshing != true
+        {
             release.keepsChanges = true
         }
         release.restoreOnFailure(variableUndo)
@@ -183,7 +185,7 @@ struct CommitDeployment {
         var deployment = StackDeployment(release, files: .all, arguments)
         (deployment.buildsOnWorker, deployment.refreshesImages) = (true, pulls)
         deployment.logins = logins
-        deployment.getsData = settings.stack.preview?.hasData == true
+        deployment.getsData = settings.stack.dataSource != nil
         if project.needsExposedPorts {
             deployment.withExposedPorts = {
                 try PushedProject(
@@ -192,18 +194,21 @@ struct CommitDeployment {
             }
         }
         try await deployment.run(in: session)
-        try await showAddresses(of: release.stack.name)
+        try await session.showAddresses(of: release.stack.name)
     }
+}
 
-    private func showAddresses(of stack: String) async throws {
-        let services = try await StackServiceNames.load(stack, session).map(\.value)
+extension Session {
+    /// Prints the URLs of a stack's routes, or else its ports.
+    func showAddresses(of stack: String) async throws {
+        let services = try await StackServiceNames.load(stack, self).map(\.value)
         let names = Set(services.compactMap(\.name))
-        let routes = ((try? await session.routes().value.routes) ?? []).filter {
+        let routes = ((try? await routes().value.routes) ?? []).filter {
             names.contains($0.service) && $0.redirect == nil
         }
-        for url in Set(routes.map(\.url)).sorted() { session.console.line(Terminal.harmless(url)) }
+        for url in Set(routes.map(\.url)).sorted() { console.line(Terminal.harmless(url)) }
         for service in services where routes.isEmpty && !service.portsText.isEmpty {
-            session.console.line("\(service.name ?? "") has the ports \(service.portsText)")
+            console.line("\(service.name ?? "") has the ports \(service.portsText)")
         }
     }
 }

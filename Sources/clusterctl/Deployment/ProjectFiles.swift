@@ -38,6 +38,8 @@ struct ProjectFiles {
     /// See `Stack.updatedPaths`.
     private let updatedPaths: [String]
     private var omissions: [Omission] = []
+    /// For a staging stack, the paths of the project in which production keeps data.
+    private var withheld: [String] = []
     /// The archives that no node has yet, by the names of their images.
     private var missing: [String: ProjectArchive] = [:]
     /// The images that the stack uses at present.
@@ -46,13 +48,16 @@ struct ProjectFiles {
     /// Turns bind mounts of a stack into mounts of images and volumes. Images with new content lack their digest until `send`.
     ///
     /// - Parameter getsData: whether the stack is a preview whose volumes get copies of other data.
-    init(in stack: inout Stack, _ choice: Choice, getsData: Bool = false, _ session: Session) async throws {
+    init(in stack: inout Stack, _ given: Choice, getsData: Bool = false, _ session: Session) async throws {
         self.getsData = getsData
         project = stack.projectDirectory
         updatedPaths = stack.updatedPaths
+        // On a node, production may mount the project's paths themselves.
+        let choice = stack.production == nil || given == .none ? given : .all
         guard choice != .none, !stack.relativeSources.isEmpty,
             try await session.engine.releasesIfKept(of: stack.name) != nil
         else { return }
+        withheld = try await Self.productionData(in: stack, session)
         let present = try await session.engine.services(inStack: stack.name)
         known = present.flatMap(\.spec.taskTemplate.mountedImages).map { PinnedImage($0) }
         do {
@@ -68,6 +73,27 @@ struct ProjectFiles {
         }
         try await mountImages(in: &stack, choice, present: present)
         stack.omissions += omissions
+    }
+
+    /// The mounted directories that a staging stack must not copy. Only a refresh protects and anonymizes production's data.
+    private static func productionData(in stack: Stack, _ session: Session) async throws -> [String] {
+        guard let production = stack.production else { return [] }
+        let written = try await session.engine.services(inStack: production)
+            .flatMap { $0.spec.taskTemplate.containerSpec?.mounts ?? [] }.compactMap(\.writableFolder)
+        let shared = stack.relativeSources.filter { source, _ in
+            written.contains { Files.isWithin(source, $0) || Files.isWithin($0, source) }
+        }
+        for (source, path) in shared.sorted(by: { $0.key < $1.key }) {
+            guard Files.isDirectory(source), stack.writes(to: source) else {
+                throw Failure(
+                    "\(path) may have data of \(production), so \(stack.name) cannot mount it",
+                    hint: "Give the service another mount in \(Project.stagingFiles[0]).")
+            }
+            session.console.warn(of: [
+                "\(stack.name) does not get the files of \(path), because \(production) writes there"
+            ])
+        }
+        return shared.values.map(\.absolute)
     }
 
     var isComplete: Bool { missing.isEmpty }
@@ -242,9 +268,11 @@ struct ProjectFiles {
         return seed
     }
 
-    /// Nil if the project has nothing there.
+    /// Nil if the project has nothing there for the stack.
     private func archive(of path: ProjectPath) -> ProjectArchive? {
-        guard let resolved = Files.resolved(path.absolute), (try? Files.list(resolved))?.isEmpty != true else {
+        guard !withheld.contains(path.absolute), let resolved = Files.resolved(path.absolute),
+            (try? Files.list(resolved))?.isEmpty != true
+        else {
             return nil
         }
         return ProjectArchive(path: resolved, isSeed: true, project: project)

@@ -28,6 +28,8 @@ struct StackDeployment {
     var withExposedPorts: (([UInt16]) throws -> StackDefinition)?
     /// The digests of newer builds that services are to get, by the names of the services.
     var newerBuilds: [String: String] = [:]
+    /// The digests that new services are to get, by the names of their images.
+    var knownDigests: [String: String] = [:]
     /// The running services for which `askingRegistries` got no answer.
     var unanswered: [Service] = []
     /// The request of `--renew-anon-volumes`.
@@ -151,7 +153,7 @@ struct StackDeployment {
         state.failed.formUnion(release.dueReruns(in: state))
         let changes = try StackChanges(release.stackToWrite, from: state, built: built, resolvesImages: isRefreshed)
             .sparing(release.spared)
-        release.note(changes, built: built, digests: digests, isRefreshed: isRefreshed)
+        release.note(changes, built: built, digests: knownDigests.merging(digests) { $1 }, isRefreshed: isRefreshed)
         return try noting(builds, in: &release, changes, from: state)
     }
 
@@ -197,7 +199,7 @@ struct StackDeployment {
             built = try await StackBuilds.run(
                 stack, check.state, all: buildsAll, changed: buildsChanged ? records.changed : [], session)
         }
-        records.record(built, in: &defined.stack)
+        try records.record(built, in: &defined.stack)
         try await layers.send(for: &defined.stack, session)
         // Builds take a while, in which the cluster may have changed.
         release = try await session.engine.continuation(of: defined).release

@@ -24,6 +24,7 @@ enum CommandTree {
         StackApprove.self,
         StackRebuild.self, StackOutdated.self, StackConfig.self,
         StackRemove.self,
+        StagingCreate.self, StagingRefresh.self, StagingPromote.self, StagingConfigure.self,
         AppSearch.self, AppInstall.self, AppUpgrade.self, AppExport.self, AppConfigure.self,
         AppConnect.self, AppDisconnect.self, AppRestore.self, AppSwitch.self, AppImport.self,
         GitConfigure.self, GitDeploy.self, GitReceive.self,

@@ -103,6 +103,7 @@ struct CompletionTarget: Equatable {
     private static func kind(of positional: Syntax.Positional, _ path: [String]) -> Kind? {
         let name = positional.name.cut(byte: "=").before.lowercased()
         if name == "prefix" { return .key }
+        if name == "staging" { return .stack }
         if path[0] == "catalog" || path[0] == "watch" {
             switch name {
             case "service": return .catalogService

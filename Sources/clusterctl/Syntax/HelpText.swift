@@ -31,6 +31,7 @@ enum HelpText {
         "cluster": "Install, upgrade or remove Martlet on hosts through ssh",
         "service": "Run replicas of one image across the nodes",
         "stack": "Deploy and operate the services of a Compose project",
+        "staging": "Run an isolated copy of a stack, refresh its data, and promote its images",
         "app":
             "Install applications from templates. Each is a stack, so ls, rm, logs and the other verbs of 'stack' work too",
         "git": "Deploy with git push", "log": "Search the logs of all nodes",

@@ -36,6 +36,8 @@ struct ImageChoice {
     var isJustBuilt = false
     /// Whether the update is forced, which users do to restart a service.
     var isForced = false
+    /// Whether a staging stack has built `current`. A promotion does not move the name, which still stands for an older build.
+    var isStagingBuild = false
 
     /// The newest build. Nil if there is none, or if this manager has pulled the name since and so means the registry's image.
     private var build: String? {
@@ -68,6 +70,7 @@ struct ImageChoice {
     /// The choice if it does not depend on the registry; nil if the registry must be asked.
     var withoutRegistry: Outcome? {
         if isJustBuilt, let own { return Outcome(digest: own.digest) }
+        if isStagingBuild, let current { return Outcome(digest: current) }
         // The builds for single architectures have the name, and none of them may replace the image that joins them.
         if isBuiltByStack, let parts = running.first(where: { $0.digest == current })?.parts,
             build.map(parts.contains) ?? true

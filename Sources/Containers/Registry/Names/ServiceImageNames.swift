@@ -237,6 +237,7 @@ package struct ServiceImageNames: Sendable {
             choice.isForced = spec.task?.forceUpdate ?? 0 != service.spec.taskTemplate.forceUpdate ?? 0
         }
         choice.isBuiltByStack = spec.labels?[PinnedImage.builtLabel] != nil
+        choice.isStagingBuild = spec.labels?[PinnedImage.stagingBuildLabel] != nil
         // An older leader ignores the parameters and lists all services.
         let services: [Service] = await ask("/services", [("image", name), ("latest", "1")]) ?? []
         let others = services.filter { $0.id != service?.id && image($0).familiarName == name }

@@ -68,7 +68,7 @@ struct RouteRules {
     /// Whoever may use the host that a push gives a stack may use those of its previews: `PREVIEW.DOMAIN` and `PREVIEW-NAME.DOMAIN`.
     private func mayUse(_ host: RouteHost, _ spec: ServiceSpec) -> Bool {
         guard let policy = view.policy, !policy.allows(routeOn: host, labels: spec.labels ?? [:]) else { return true }
-        guard let stack = spec.stack, let parent = view.snapshot.get(StackSettings.self, stack)?.preview?.parent,
+        guard let stack = spec.stack, let parent = view.snapshot.get(StackSettings.self, stack)?.isolatedFrom,
             let git = view.snapshot.get(GitSettings.self, GitSettings.onlyID),
             let own = git.host(of: stack)?.cut(byte: "."),
             let main = git.host(of: parent).flatMap(RouteHost.init),

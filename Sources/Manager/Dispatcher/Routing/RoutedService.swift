@@ -33,7 +33,7 @@ package final class RoutedService: Sendable {
             let short = service.spec.stack.flatMap { name.after(bytes: $0 + "_") }.map(String.init) ?? name
             names = Set(
                 ([name, short] + service.spec.attachedNetworks.flatMap { $0.aliases ?? [] }).map { $0.lowercased() })
-            let parent = service.spec.stack.flatMap { snapshot.get(StackSettings.self, $0)?.preview?.parent }
+            let parent = service.spec.stack.flatMap { snapshot.get(StackSettings.self, $0)?.isolatedFrom }
             readerLabels =
                 set.routes.contains { $0.options.audience == .readers }
                 ? [labels] + (parent.map { [labels.merging([StackLabel.name: $0]) { $1 }] } ?? []) : []

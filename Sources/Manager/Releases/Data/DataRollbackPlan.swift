@@ -116,7 +116,10 @@ struct DataRollbackPlan {
 
     /// In this order, the later image never runs on the earlier data.
     private static func backupAdvice(for target: StackRelease, _ snapshot: Snapshot) -> String {
-        guard snapshot.dataSource(ofPreview: target.stack) == nil else {
+        guard snapshot.get(StackSettings.self, target.stack)?.staging == nil else {
+            return "For a fresh copy of the data, run 'clusterctl staging refresh \(target.stack)'"
+        }
+        guard snapshot.dataSource(of: target.stack) == nil else {
             return "For a fresh copy of the data, run 'clusterctl stack rm \(target.stack)', and push again"
         }
         return "To use a backup, run 'clusterctl stack rollback \(target.stack) --to \(target.number)', and then "

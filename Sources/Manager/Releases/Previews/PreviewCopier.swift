@@ -26,11 +26,15 @@ struct PreviewCopier {
     let clock: any TimeSource
     let report: @Sendable (ReleaseProgress.Line) -> Void
 
-    /// Returns when all volumes have their data, and at once for a stack that is no preview with data.
+    /// Returns when all volumes have their data, and at once unless the stack is a preview with data or a staging stack in a refresh.
     ///
     /// - Throws: `Refusal` or `Failure` if a volume cannot get its data.
     func run() async throws {
-        guard let parent = api.snapshot.dataSource(ofPreview: release.stack) else { return }
+        guard let parent = api.snapshot.dataSource(of: release.stack) else { return }
+        // A volume that a later deployment adds to a staging stack starts empty, because nothing would anonymize its data.
+        if let staging = api.snapshot.get(StackSettings.self, release.stack)?.staging {
+            guard staging.isRefreshing, api.snapshot.services(of: release.stack).isEmpty else { return }
+        }
         try await copyKeys(from: parent)
         var reported: Set<String> = []
         var restores: [String] = []

@@ -25,6 +25,9 @@ struct PreviewCopyPlan {
     private var omissions: [(source: String, warning: String)] = []
     /// Whether the preview has no service yet, so that nothing has used its volumes.
     private let isNew: Bool
+    /// What messages call the stack, and how its user tries again.
+    private let subject: String
+    private let retry: String
     private let snapshot: Snapshot
     private let selection: BackupSelection
     private let rules: OperationRules
@@ -35,12 +38,15 @@ struct PreviewCopyPlan {
         snapshot = rules.view.snapshot
         selection = BackupSelection(snapshot)
         isNew = !snapshot.contains(Service.self) { $0.spec.stack == stack.name }
+        let isStaging = snapshot.get(StackSettings.self, stack.name)?.staging != nil
+        subject = isStaging ? stack.name : "the preview"
+        retry = isStaging ? "refresh again" : "push again"
         let volumes = PreviewVolumes(of: stack, from: parent, snapshot)
         for site in volumes.sites { try plan(site, of: stack.name) }
         warnings = omissions.map(\.warning) + warnings
         guard isNew else { return }
         warnings += volumes.unmatched.filter { selection.coverage(of: $0) != .noData }.map {
-            "the preview does not get the data of \($0.title), because none of its volumes has that name or path"
+            "\(subject) does not get the data of \($0.title), because none of its volumes has that name or path"
         }
     }
 
@@ -82,8 +88,8 @@ struct PreviewCopyPlan {
             return clone(wanted, on: first.source.nodeID)
         }
         guard wanted.allSatisfy(isMissing) else {
-            throw Refusal(
-                .invalid, "the preview has only a part of its data. Run 'clusterctl stack rm \(stack)', and push again")
+            let remedy = subject == stack ? "staging refresh \(stack)'" : "stack rm \(stack)', and push again"
+            throw Refusal(.invalid, "\(subject) has only a part of its data. Run 'clusterctl \(remedy)")
         }
         try restore(wanted, for: site.services, onOneOf: nodes)
     }
@@ -105,7 +111,7 @@ struct PreviewCopyPlan {
     }
 
     private mutating func wait(for nodeID: String) {
-        steps.append(.wait("the preview waits for \(snapshot.hostname(of: nodeID))"))
+        steps.append(.wait("\(subject) waits for \(snapshot.hostname(of: nodeID))"))
     }
 
     private mutating func clone(_ copies: [PreviewVolumes.Copy], on nodeID: String) {
@@ -159,7 +165,7 @@ struct PreviewCopyPlan {
                 continue
             }
             if let problem = database.problem {
-                throw Refusal(.invalid, "in the preview, \(problem). \(database.remedy)")
+                throw Refusal(.invalid, "in \(subject), \(problem). \(database.remedy)")
             }
             warnings += [database.warning].compactMap(\.self)
             var load = database.load(storedOn: operation.volumes[0].name)
@@ -182,7 +188,7 @@ struct PreviewCopyPlan {
             snapshot.backupConfiguration?.settings.target == nil ? "configure' and 'clusterctl backup run" : "run"
         throw Refusal(
             .invalid,
-            "the preview needs a copy of \(record.title), and no backup has it yet. Run 'clusterctl backup \(command)', and push again"
+            "\(subject) needs a copy of \(record.title), and no backup has it yet. Run 'clusterctl backup \(command)', and \(retry)"
         )
     }
 }

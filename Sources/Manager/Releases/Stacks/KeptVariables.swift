@@ -37,6 +37,7 @@ extension Transaction {
     /// Deletes the record of a removed stack. While the stack has data, its variables stay, because they may be the only copy of that
     /// data's passwords. So do the owner and the labels, which decide who may read them. Nothing stays that could deploy it again.
     /// A stack with keys always keeps its record, because another team would otherwise get the keys with the name.
+    /// A staging stack stays one, because its next deployment would otherwise serve the copied data without any isolation.
     ///
     /// - Parameter marks: whether all managers have `CommandLevel.variableUse`. Without the mark, only `stack rm` deletes the variables.
     mutating func retire(stack: String, marks: Bool) throws {
@@ -46,7 +47,10 @@ extension Transaction {
         let mounts = specs.flatMap { $0.taskTemplate.containerSpec?.mounts ?? [] }.filter { $0.readOnly != true }
         let volumes = Set(mounts.compactMap(\.volumeName) + (record.keptForVolumes ?? [])).sorted()
         let hasKeys = snapshot.keyCount(of: .stack(stack)) > 0
-        guard hasKeys || !record.variables.isEmpty && snapshot.hasData(of: stack, orIn: volumes) else {
+        guard
+            hasKeys
+                || (!record.variables.isEmpty || record.staging != nil) && snapshot.hasData(of: stack, orIn: volumes)
+        else {
             return delete(StackSettings.self, stack)
         }
         var kept = StackSettings(of: stack, at: record.createdAt)
@@ -54,6 +58,7 @@ extension Transaction {
         kept.updatedAt = record.updatedAt
         kept.variables = record.variables
         kept.owner = record.owner
+        kept.staging = record.staging
         kept.labels = record.labels
         kept.claimant = record.claimant
         kept.keptForVolumes = marks ? volumes : nil
@@ -70,7 +75,7 @@ extension Snapshot {
     }
 
     /// Whether a stack has keys, or data in a volume or a directory of a node. That of a node that is down counts too.
-    fileprivate func hasData(of stack: String, orIn volumes: [String]) -> Bool {
+    func hasData(of stack: String, orIn volumes: [String]) -> Bool {
         if keyCount(of: .stack(stack)) > 0 { return true }
         let slotPrefix = stack.lowercased() + "_"
         return contains(ClusterVolume.self) { record in

@@ -82,6 +82,8 @@ struct ReleaseWriter: Sendable {
             if var record {
                 record.version = transaction.get(StackSettings.self, stack)?.version ?? ObjectVersion()
                 record.grantedNetworks = transaction.get(StackSettings.self, stack)?.grantedNetworks
+                // Its volumes may have got production's data since the backup.
+                record.staging = transaction.get(StackSettings.self, stack)?.staging ?? record.staging
                 try transaction.put(record)
             }
             if keepsOwners, record?.owner == nil {
@@ -275,7 +277,7 @@ struct ReleaseWriter: Sendable {
     func checkRights(to spec: ReleaseSpec) throws {
         let view = try api.view(for: request)
         try view.checkOwner(of: stack)
-        if let parent = view.snapshot.dataSource(ofPreview: stack) { try view.checkRight(toDataOf: parent) }
+        if let parent = view.snapshot.dataSource(of: stack) { try view.checkRight(toDataOf: parent) }
         if view.snapshot.releases(of: stack).isEmpty {
             try view.checkClaim(of: view.snapshot.get(StackSettings.self, stack))
             try view.checkClaim(ofServicesIn: spec.stack)

@@ -27,7 +27,7 @@ enum StackSettingsRoutes {
             guard given.id == (try request.capture("name")) else {
                 throw Refusal(.invalid, "the settings are those of another stack")
             }
-            if given.needsCurrentManagers { try checkLevel(api) }
+            if given.needsCurrentManagers { try checkLevel(of: given, api) }
             try await api.update { try store(given, request, api, in: &$0) }
             return HTTPResponse(.noContent)
         }
@@ -49,8 +49,9 @@ enum StackSettingsRoutes {
         }
     }
 
-    private static func checkLevel(_ api: ClusterAPI) throws(HTTPError) {
-        guard !api.proposer.reaches(level: CommandLevel.gitHosts) else { return }
+    private static func checkLevel(of settings: StackSettings, _ api: ClusterAPI) throws(HTTPError) {
+        let level = settings.staging == nil ? CommandLevel.gitHosts : CommandLevel.staging
+        guard !api.proposer.reaches(level: level) else { return }
         throw HTTPError(
             .serviceUnavailable, "not all managers support this setting yet. Upgrade clusterd on all managers first")
     }
@@ -105,21 +106,20 @@ enum StackSettingsRoutes {
         _ sent: StackSettings, _ request: HTTPRequest, _ api: ClusterAPI, in transaction: inout Transaction
     ) throws {
         let view = try AccessView(transaction.snapshot, for: request)
+        let stored = transaction.get(StackSettings.self, sent.id)
         var given = sent
-        given.owner = transaction.get(StackSettings.self, sent.id)?.owner
-        given.grantedNetworks = transaction.get(StackSettings.self, sent.id)?.grantedNetworks
+        given.owner = stored?.owner
+        given.grantedNetworks = stored?.grantedNetworks
+        given.staging = try view.staging(of: sent, after: stored)
         try view.checkOwner(of: given.id)
-        if let parent = given.preview?.parent, !view.allows(.write, given),
-            !transaction.snapshot.has(StackSettings.self, given.id)
-        {
-            // Once its record exists, the rights to a stack include its preview.
+        if let parent = given.isolatedFrom, !view.allows(.write, given), stored == nil {
+            // Once its record exists, the rights to a stack include its preview or staging stack.
             try view.checkName(given.id, forChildOf: parent)
         } else {
             try view.check(.write, .service, with: given.accessLabels(in: view.snapshot))
         }
         let services = view.snapshot.services(of: given.id)
         for service in services { try view.check(.write, service) }
-        let stored = transaction.get(StackSettings.self, given.id)
         let former = stored ?? StackSettings(of: given.id, at: transaction.now)
         try api.check(former, isAt: given.version.index)
         // Variables can change what the containers of the next release run and mount, whoever deploys it.
@@ -147,7 +147,7 @@ enum StackSettingsRoutes {
         settings.keptForVolumes = nil
         settings.preview?.hasData =
             stored == nil ? view.snapshot.copiesData(forPreviewsOf: given.preview?.parent) : former.preview?.hasData
-        if let parent = settings.preview?.dataSource { try view.checkRight(toDataOf: parent) }
+        if let parent = settings.dataSource { try view.checkRight(toDataOf: parent) }
         if given.upstream?.approved ?? [:] != former.upstream?.approved ?? [:] {
             try view.checkRight(toDataOf: given.id)
         }

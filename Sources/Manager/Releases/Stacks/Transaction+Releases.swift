@@ -211,7 +211,7 @@ extension Transaction {
         try snapshot.refuseWhileRestoring(stack)
         let before = count
         for release in snapshot.releases(of: stack) { try remove(release) }
-        if snapshot.dataSource(ofPreview: stack) != nil { try cancelRestores(intoPreview: stack) }
+        if snapshot.dataSource(of: stack) != nil { try cancelRestores(intoPreview: stack) }
         if keepsPreview, var settings = get(StackSettings.self, stack), let end = settings.preview?.expiresAt {
             settings.preview?.expiresAt = min(end, now + .seconds(30))
             try put(settings)
@@ -235,7 +235,11 @@ extension Transaction {
             return
         }
         try snapshot.refuseWhileRestoring(stack)
-        guard snapshot.contains(Service.self, where: { $0.spec.stack == stack && !$0.spec.isOneTimeCommand }) else {
+        // A refresh removes all services of a staging stack, and deploys them again from its releases.
+        guard
+            get(StackSettings.self, stack)?.staging != nil
+                || snapshot.contains(Service.self, where: { $0.spec.stack == stack && !$0.spec.isOneTimeCommand })
+        else {
             // The record of a preview or a copy is needed to remove its networks and volumes.
             if get(StackSettings.self, stack)?.parent == nil { try retire(stack: stack, marks: marks) }
             for release in snapshot.releases(of: stack) { try remove(release) }

@@ -55,7 +55,7 @@ struct IdentityClaims: Encodable, Sendable {
 
     /// `stack:shop:service:shop_web`. AWS and Azure compare only this claim, so it has all that tells two services apart.
     ///
-    /// Previews, copies and teams get a prefix: their authors choose their names, and must not match a rule for another stack.
+    /// Previews, staging stacks, copies and teams get a prefix: their authors choose their names, and must not match a rule for another stack.
     private static func subject(of service: Service, _ snapshot: Snapshot) -> String {
         let record = service.spec.stack.flatMap { snapshot.get(StackSettings.self, $0) }
         // A deployer's only label is the stack's name, which an administrator has granted.
@@ -63,6 +63,7 @@ struct IdentityClaims: Encodable, Sendable {
             .map { "\(PercentCoding.encode($0))=\(PercentCoding.encode($1))" }.sorted()
         let parts: [(kind: String, name: String?)] = [
             ("preview", record?.preview.map { PercentCoding.encode($0.parent) }),
+            ("staging", record?.staging.map { PercentCoding.encode($0.production) }),
             ("copy", record?.owner?.original.map(PercentCoding.encode)),
             ("team", team.isEmpty ? nil : team.joined(separator: ",")),
             ("stack", service.spec.stack.map(PercentCoding.encode)),

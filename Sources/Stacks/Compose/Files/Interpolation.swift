@@ -30,6 +30,17 @@ struct Interpolation {
         return String(decoding: try expand(Array(text.utf8)[...], depth: 0), as: UTF8.self)
     }
 
+    /// The names of the variables that decide what a text becomes.
+    func variables(in text: String) -> Set<String> {
+        var names: Set<String> = []
+        var probe = Interpolation { name in
+            names.insert(name)
+            return value(name)
+        }
+        _ = try? probe.expand(text)
+        return names
+    }
+
     private mutating func expand(_ text: ArraySlice<UInt8>, depth: Int) throws(Problem) -> [UInt8] {
         guard depth <= Limits.depth else {
             throw Problem(message: "variables are nested deeper than \(Limits.depth) levels")

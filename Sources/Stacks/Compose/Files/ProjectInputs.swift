@@ -91,6 +91,11 @@ public struct ProjectInputs: Codable, Sendable, Equatable {
         return names
     }
 
+    /// The values that the project was read with: those from the environment, from the stack and from `.env`.
+    public func values() throws(ComposeError) -> [String: String] {
+        try read(with: variables, [:]).variables.merging(variables) { $1 }
+    }
+
     private func read(with values: [String: String], _ stored: [String: String]) throws(ComposeError) -> Project {
         var sources = ProjectSources(folder: folder) { name in
             values[name]

@@ -22,9 +22,16 @@ extension ProjectLoader {
         return [file, override]
     }
 
-    private mutating func first(of names: [String]) throws(ComposeError) -> String? {
+    /// The paths with the staging file of a directory at their end, if it exists and they lack it.
+    mutating func addingStagingFile(in directory: String, to paths: [String]) throws(ComposeError) -> [String] {
+        stagingFile = try first(of: Project.stagingFiles, in: directory).map { "\(directory)/\($0)" }
+        return paths + [stagingFile].compactMap(\.self).filter { !paths.contains($0) }
+    }
+
+    private mutating func first(of names: [String], in directory: String? = nil) throws(ComposeError) -> String? {
         var found: [String] = []
-        for name in names where try sources.find("\(sources.folder)/\(name)", limit: Limits.bytes, at: nil) != nil {
+        for name in names
+        where try sources.find("\(directory ?? sources.folder)/\(name)", limit: Limits.bytes, at: nil) != nil {
             found.append(name)
         }
         for other in found.dropFirst() {

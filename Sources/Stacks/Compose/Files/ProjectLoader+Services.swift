@@ -75,7 +75,9 @@ extension ProjectLoader {
         for (name, var service) in named.entries {
             guard var settings = service.fields else { continue }
             let own = service["environment"]
-            var environment = try values(of: service["env_file"]) { variable($0) ?? own?[$0]?.text }
+            var environment = try values(of: service["env_file"], isIgnored: ignoresEnvFiles) {
+                variable($0) ?? own?[$0]?.text
+            }
             for (key, value) in own?.fields?.entries ?? [] {
                 environment[key] = value.isNull ? variable(key).map { Setting($0, at: value.place) } ?? value : value
             }
@@ -83,6 +85,7 @@ extension ProjectLoader {
             for (key, value) in service["labels"]?.fields?.entries ?? [] { labels[key] = value }
             if var build = settings["build"], var parts = build.fields, var words = parts["args"]?.fields {
                 for (key, value) in words.entries where value.isNull {
+                    buildVariableNames.insert(key)
                     words[key] = variable(key).map { Setting($0, at: value.place) }
                 }
                 parts["args"] = words.isEmpty ? nil : Setting(.fields(words), at: build.place)
@@ -103,14 +106,17 @@ extension ProjectLoader {
 
     /// The entries of a list of env files. A file can use and replace the variables of those before it.
     ///
-    /// - Parameter alone: the value of a name without one. By default it is that of the variable, and the name is skipped if there is none.
+    /// - Parameters:
+    ///   - alone: the value of a name without one. By default it is that of the variable, and the name is skipped if there is none.
+    ///   - isIgnored: whether the stack's variables replace each file that `stagingFile` does not name.
     private mutating func values(
-        of files: Setting?, alone: String? = nil, _ variable: @escaping (String) -> String?
+        of files: Setting?, alone: String? = nil, isIgnored: Bool = false, _ variable: @escaping (String) -> String?
     ) throws(ComposeError) -> Fields {
         var fields = Fields()
         var earlier: [String: String] = [:]
         for file in files?.list ?? [] {
-            for entry in try entries(of: file, earlier: earlier, variable) {
+            let isRead = !isIgnored || file.place.file == stagingFile.map(sources.shown)
+            for entry in isRead ? try entries(of: file, earlier: earlier, variable) : variables(inPlaceOf: file) ?? [] {
                 guard let value = entry.value ?? alone ?? variable(entry.name) else { continue }
                 let setting = Setting(value, at: entry.place)
                 try count(setting, at: file.place)
@@ -135,11 +141,7 @@ extension ProjectLoader {
         variableFiles[path] = nil
         guard let bytes = try sources.find(path, limit: EnvironmentFile.limit, at: file.place) else {
             if file["required"]?.text == "false" { return [] }
-            if let variables = sources.variablesInPlaceOf(path) {
-                return variables.sorted { $0.key < $1.key }.map {
-                    .init(name: $0.key, value: $0.value, place: file.place)
-                }
-            }
+            if let variables = variables(inPlaceOf: file) { return variables }
             throw ComposeError("the file \(sources.shown(path)) does not exist", at: file.place, missing: .file)
         }
         let parsed = try EnvironmentFile(
@@ -147,5 +149,11 @@ extension ProjectLoader {
             variable: variable)
         notices += parsed.notices
         return parsed.entries
+    }
+
+    private func variables(inPlaceOf file: Setting) -> [EnvironmentFile.Entry]? {
+        sources.variablesInPlaceOf(file.text ?? file["path"]?.text ?? "")?.sorted { $0.key < $1.key }.map {
+            .init(name: $0.key, value: $0.value, place: file.place)
+        }
     }
 }

@@ -29,6 +29,14 @@ struct ProjectLoader {
     private(set) var emptyFiles: [String] = []
     /// The entries of the files that only give values to variables, such as `.env`, by their paths.
     var variableFiles: [String: [EnvironmentFile.Entry]] = [:]
+    /// See `Project.Request.ignoresEnvFiles`.
+    var ignoresEnvFiles = false
+    /// The path of the file with the settings for staging; nil if none is read.
+    var stagingFile: String?
+    /// The services whose builds that file changes.
+    private(set) var stagingBuilds: Set<String> = []
+    /// The names of the variables in the settings of builds.
+    var buildVariableNames: Set<String> = []
     private var filesRead = 0
     private var size = 0
     private var interpolated = 0
@@ -42,7 +50,10 @@ struct ProjectLoader {
         var result: Setting?
         for path in paths {
             for document in try read(path, in: scope) {
-                result = try resolved(document, path, in: scope).merged(over: result, as: .project)
+                let own = try resolved(document, path, in: scope)
+                for (name, service) in own["services"]?.fields?.entries ?? []
+                where path == stagingFile && service.fields?["build"] != nil { stagingBuilds.insert(name) }
+                result = own.merged(over: result, as: .project)
             }
         }
         let start = Place(file: sources.shown(paths.first ?? ""), line: 1)
@@ -64,8 +75,10 @@ struct ProjectLoader {
             let file = try EnvironmentFile(
                 bytes, file: sources.shown(path), earlier: result, variable: lookUp(in: scope))
             notices += file.notices
-            variableFiles[path] = file.entries
-            for entry in file.entries where entry.value != nil { result[entry.name] = entry.value }
+            let isIgnored = ignoresEnvFiles && (!isRequired || place != nil)
+            let entries = file.entries.filter { !isIgnored || $0.name.hasPrefix(bytes: "COMPOSE_") }
+            variableFiles[path] = entries
+            for entry in entries where entry.value != nil { result[entry.name] = entry.value }
         }
         return result
     }
@@ -136,6 +149,7 @@ struct ProjectLoader {
         if settings.isEmpty { emptyFiles.append(name) }
         interpolated = reader.interpolation.written
         notices += reader.notices
+        buildVariableNames.formUnion(reader.buildVariableNames)
         return settings
     }
 

@@ -10,6 +10,8 @@ struct SettingReader {
     /// See `ProjectSources.origins`.
     var origins: [Place: Place] = [:]
     private(set) var notices: [Notice] = []
+    /// The names of the variables in the settings of builds.
+    private(set) var buildVariableNames: Set<String> = []
 
     init(file: String, folders: Folders, interpolation: Interpolation) {
         self.file = file
@@ -76,6 +78,9 @@ struct SettingReader {
             throw ComposeError("\(path) must be one value, not a \(node.kind)", at: place)
         }
         let text = try expand(scalar.text, at: place)
+        if scalar.text.contains(byte: "$"), path.split(byte: ".").dropFirst(2).contains("build") {
+            buildVariableNames.formUnion(interpolation.variables(in: scalar.text))
+        }
         // The value of a variable is a string, even if it looks like a number, a boolean or null.
         return text.hasSameBytes(as: scalar.text) ? scalar : YAMLScalar(text, isPlain: false)
     }

@@ -35,31 +35,36 @@ extension Stack {
     ///   - options: those of the stack that it belongs to.
     ///   - parent: the running services of that stack. The preview gets their protections, unless `options` has one.
     ///   - hasData: whether it gets a copy of that stack's data. It then has no way out and no schedules.
+    ///   - projectPaths: the sources of further mounts that the files name by relative paths.
     /// - Throws: `ComposeError` for a setting that cannot be separated.
     public mutating func isolate(
         on host: String?, _ proxy: ProxySettings, _ options: StackSettings.PreviewOptions = .init(),
-        parent: [ServiceSpec] = [], hasData: Bool = false
+        parent: [ServiceSpec] = [], hasData: Bool = false, projectPaths: [String] = []
     ) throws(ComposeError) {
-        if hasData { removeScheduledJobs() }
+        if hasData, production == nil { removeScheduledJobs() }
         var closed = convertTraefikRoutes(proxy)
         if let host { addRoute(on: host) }
-        let external = Set(files.filter(\.isExternal).map(\.spec.name)).subtracting(hasData ? options.shared : [])
+        let canShare = hasData || production != nil
+        // An edit of a staging stack names the stack's own secrets and configs as external ones.
+        let external = Set(files.filter(\.isExternal).map(\.spec.name)).subtracting(canShare ? options.shared : [])
+            .filter { production == nil || !$0.hasPrefix(bytes: name + "_") }
         networks = networks.filter { !NetworkAttachmentConfig.predefined.contains($0.name) }.map { network in
             var own = StackNetwork(name: scoped(network.name))
             (own.isInternal, own.hasIPv6, own.labels) = (network.isInternal, network.hasIPv6, [Self.nameLabel: name])
             return own
         }
-        for file in files where hasData && file.kind == .secret && external.contains(file.spec.name) {
+        for file in files
+        where canShare && (file.kind == .secret || production != nil) && external.contains(file.spec.name) {
             notices.append(
                 Notice(
-                    "a preview gets it only with --preview-share \(file.spec.name)",
-                    subject: "secret \(file.spec.name)",
-                    at: place(of: "secret", file.spec.name)))
+                    "\(copyNoun) gets it only with --\(production == nil ? "preview-" : "")share \(file.spec.name)",
+                    subject: "\(file.kind.rawValue) \(file.spec.name)",
+                    at: place(of: file.kind.rawValue, file.spec.name)))
         }
         files.removeAll { $0.isExternal && external.contains($0.spec.name) }
         if let named = files.first(where: { $0.hasOwnName && !$0.isExternal }) {
             throw ComposeError(
-                "a preview cannot have the \(named.kind.rawValue) \(named.spec.name). Leave out its 'name'",
+                "\(copyNoun) cannot have the \(named.kind.rawValue) \(named.spec.name). Leave out its 'name'",
                 at: place(of: named.kind.rawValue, named.spec.name))
         }
         let images = Dictionary(
@@ -69,8 +74,8 @@ extension Stack {
         ) { first, _ in first }
         for index in services.indices {
             var service = services[index]
-            if let obstacle = obstacle(in: service, external: external) {
-                throw ComposeError("service \(service.key): a preview cannot use \(obstacle)", at: service.place)
+            if let obstacle = obstacle(in: service, external: external, projectPaths: projectPaths) {
+                throw ComposeError("service \(service.key): \(copyNoun) cannot use \(obstacle)", at: service.place)
             }
             limitReplicas(of: &service)
             separate(&service, from: external, images: images, hasData: hasData)
@@ -91,18 +96,22 @@ extension Stack {
         ignoresUnsupported = true
     }
 
+    /// What messages call the isolated stack.
+    var copyNoun: String { production == nil ? "a preview" : "a staging stack" }
+
     private func scoped(_ object: String) -> String {
         object.hasPrefix(bytes: name + "_") || NetworkAttachmentConfig.predefined.contains(object)
             ? object : "\(name)_\(object)"
     }
 
     /// A setting of a service that a preview can neither keep nor change; nil if it has none.
-    private func obstacle(in service: StackService, external: Set<String>) -> String? {
+    private func obstacle(in service: StackService, external: Set<String>, projectPaths: [String]) -> String? {
         let spec = service.spec
         guard let container = spec.taskTemplate.containerSpec else { return nil }
         if spec.isOnHostNetwork { return "the network of its node" }
         let ofNode = container.mounts?.first {
             $0.type == .bind && !$0.isTimeZone && relativeSources[$0.source ?? ""] == nil
+                && !projectPaths.contains($0.source ?? "")
         }
         if let ofNode {
             return "the node's path \(ofNode.source ?? ""). Use a named volume or a relative path"
@@ -140,7 +149,8 @@ extension Stack {
         service.spec.labels?[Self.replicasLabel] = "\(Self.previewReplicas)"
         notices.append(
             Notice(
-                "a preview runs \(Self.previewReplicas) replicas", subject: "service \(service.key)", at: service.place)
+                "\(copyNoun) runs \(Self.previewReplicas) replicas", subject: "service \(service.key)",
+                at: service.place)
         )
     }
 

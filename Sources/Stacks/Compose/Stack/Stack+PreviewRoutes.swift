@@ -28,7 +28,7 @@ extension Stack {
                     guard closed.insert(route.host.text).inserted else { continue }
                     notices.append(
                         Notice(
-                            "a preview does not serve \(route.host), because it cannot have the protection of its router. Use martlet.route",
+                            "\(copyNoun) does not serve \(route.host), because it cannot have the protection of its router. Use martlet.route",
                             subject: "service \(services[index].key)", at: services[index].place))
                     continue
                 }
@@ -101,11 +101,14 @@ extension Stack {
         var specs = services.map(\.spec)
         let protections = RouteProtections(of: parent, readsTraefikLabels: proxy.readsTraefikLabels == true)
         for host in protections.pass(toPreview: &specs).sorted() where closed.insert(host).inserted {
+            let advice =
+                production == nil
+                ? "Give previews their own with 'clusterctl stack configure \(parent.first?.stack ?? "")' and "
+                    + "--preview-auth or --preview-allow"
+                : "Give it its own with 'clusterctl staging configure \(name)' and --auth or --allow"
             notices.append(
                 Notice(
-                    "a preview does not serve \(host), because it cannot have the protection of its stack. "
-                        + "Give previews their own with 'clusterctl stack configure \(parent.first?.stack ?? "")' and "
-                        + "--preview-auth or --preview-allow",
+                    "\(copyNoun) does not serve \(host), because it cannot have the protection of its stack. \(advice)",
                     at: nil))
         }
         for (index, spec) in specs.enumerated() { services[index].spec = spec }

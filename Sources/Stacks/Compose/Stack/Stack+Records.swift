@@ -15,10 +15,12 @@ extension Stack {
 }
 
 extension ServiceSpec {
-    /// Replaces its records by those of another spec. The record of the sources holds only for the same image.
+    /// Replaces its records by those of another spec. The records of a build hold only for the same image.
     public mutating func keepRecords(of other: ServiceSpec?) {
         let images = [self, other].map { PinnedImage($0?.taskTemplate.containerSpec?.image ?? "").familiarName }
-        labels?[Stack.sourcesLabel] = images[0] == images[1] ? other?.labels?[Stack.sourcesLabel] : nil
+        for label in [Stack.sourcesLabel, PinnedImage.stagingBuildLabel] {
+            labels?[label] = images[0] == images[1] ? other?.labels?[label] : nil
+        }
         renewal = other?.renewal
         if let other { updateSeeds(like: other, withOtherImages: false) }
     }

@@ -53,6 +53,10 @@ public struct Stack: Codable, Sendable {
     public var timeoutNanoseconds: Int64?
     /// Whether a new stack is accepted with notices that have `divertsData`.
     public var ignoresUnsupported = false
+    /// For a staging stack, the stack that it is a copy of.
+    public internal(set) var production: String?
+    /// For a staging stack, the inputs that make its builds differ from those of production.
+    public var stagingBuilds: StagingBuilds?
     /// By kind and name: `network shop_back`.
     var places: [String: Place] = [:]
 

@@ -24,9 +24,10 @@ package struct StackDefinition: Sendable {
     ///   - given: the source, which was read with the stack's variables.
     ///   - settings: with the override and the variables; nil if the managers have none.
     ///   - revision: the commit of the source.
+    ///   - projectPaths: for a kept source, see `StackSource.projectPaths`.
     package init(
         _ name: String, of given: Project, from sources: ProjectSources, settings: PushSettings?,
-        revision: String? = nil
+        revision: String? = nil, projectPaths: [String] = []
     ) throws(ComposeError) {
         variables = settings?.stack.variables ?? [:]
         tracksVariables = settings?.tracksVariables == true
@@ -64,6 +65,15 @@ package struct StackDefinition: Sendable {
             values[name] != nil && sources.variable(name) ?? values[name] != values[name]
         }
         source.variableUse?.overridden = hidden
+        if let settings, let staging = settings.stack.staging {
+            try stack.isolate(
+                as: staging, settings.proxy, running: settings.parentServices, connections: sources.connections,
+                projectPaths: projectPaths)
+            // Production reads the same `.env` from a commit.
+            stack.stagingBuilds = StagingBuilds(of: stack, given) {
+                sources.variable($0) ?? (revision == nil ? given.variables[$0] : nil)
+            }
+        }
         keep(replaced)
         if let record = settings?.stack {
             stack.share(labels: (record.owner?.team?.labels ?? [:]).merging(record.labels) { $1 })
@@ -88,7 +98,9 @@ package struct StackDefinition: Sendable {
             notices = try source.replace(file: path, by: text, variables, in: name)
         }
         let (project, sources) = try source.read(as: name, variables, applied: applied)
-        try self.init(name, of: project, from: sources, settings: settings, revision: source.revision)
+        try self.init(
+            name, of: project, from: sources, settings: settings, revision: source.revision,
+            projectPaths: source.projectPaths)
         // The secrets that have got new values are external objects from now on.
         source.project = self.source.project
         self.source = source

@@ -1,5 +1,5 @@
 import APIClient
-import Compose
+package import Compose
 package import Model
 
 /// What a stack is made from, as the managers keep it: enough to make it again with another override, on any machine.
@@ -30,6 +30,9 @@ package struct StackSource: Codable, Sendable, Equatable {
     /// The targets of the relative mounts whose files were never sent, because the override had replaced them. By the names of the
     /// services in the files.
     var unplacedMounts: [String: [String]]?
+
+    /// The values of the variables that the files were read with. A commit has none but those of its stack.
+    package func variableValues() throws(ComposeError) -> [String: String] { try inputs?.values() ?? [:] }
 
     /// Reads `project`.
     ///

@@ -131,8 +131,7 @@ extension GitHost {
             ["--running", "--reason", request.query["reason"] == "env" ? "env" : "rebuild"]
             + ["no-cache", "pull"].filter { request.query.flag($0) }.map { "--" + $0 }
             + (undo.isEmpty ? [] : ["--restore-variables"])
-        let releases = try await engine(as: caller).releases(of: stack)
-        let commit = (releases.current ?? releases.last)?.source?.commit
+        let commit = try await engine(as: caller).runningCommit(of: stack)?.commit
         // The child says so if no manager has the commit.
         if let commit, await repository(of: stack).git.commit(commit) == nil {
             // Git drops the commit of a push that is overtaken, so this waits for the push to end.

@@ -33,7 +33,8 @@ package struct PushedProject {
         revision: String? = nil, exposedPorts: [UInt16] = [], buildsFromAddresses: Bool = false,
         origins: [Place: Place] = [:]
     ) throws {
-        let (name, host) = (settings.stack.id, settings.cluster.host(of: settings.stack.id))
+        let (name, staging) = (settings.stack.id, settings.stack.staging)
+        let host = staging.map(\.host) ?? settings.cluster.host(of: name)
         let tree = ProjectTree(checkout: checkout, path: checkout.root + (settings.stack.folder.map { "/" + $0 } ?? ""))
         guard checkout.contains(tree.path), Files.isDirectory(tree.path) else {
             throw Failure("the commit has no directory \(settings.stack.folder ?? "")")
@@ -61,10 +62,17 @@ package struct PushedProject {
             reasons = project.reasons
             needsExposedPorts = written == nil
             // The program may have a .env of its own, in any format.
-            sources.read = { path, _ in path == "\(tree.path)/compose.yaml" ? Array(project.composeFile.utf8) : nil }
+            sources.read = { path, limit in
+                if Project.stagingFiles.contains(where: { path == "\(tree.path)/\($0)" }) {
+                    return try checkout.read(path, limit: limit)
+                }
+                return path == "\(tree.path)/compose.yaml" ? Array(project.composeFile.utf8) : nil
+            }
             files = ["compose.yaml"]
         }
-        let project = try Project(Project.Request(files: files, name: name), from: sources)
+        var request = Project.Request(files: files, name: name)
+        request.isStaging = staging == nil ? nil : true
+        let project = try Project(request, from: sources)
         guard !project.services.isEmpty else {
             throw Failure("the Compose files have no services, or only those of profiles that are off")
         }
@@ -80,6 +88,9 @@ package struct PushedProject {
             let (build, names) = try Self.build(given, of: service, with: variables, checkout)
             definition.stack.services[index].build = build
             definition.noteUse(of: names)
+            for name in names {
+                definition.stack.stagingBuilds?.variables.updateValue(variables[name]?.value, forKey: name)
+            }
         }
         let preview = settings.stack.preview
         if let preview {
@@ -87,7 +98,8 @@ package struct PushedProject {
                 on: host, settings.proxy, settings.stack.previewOptions ?? .init(), parent: settings.parentServices,
                 hasData: preview.hasData == true)
         }
-        definition.complete(host: preview == nil ? host : nil, labels: settings.stack.labels)
+        definition.stack.stagingBuilds?.readsAll = written != nil
+        definition.complete(host: settings.stack.isolatedFrom == nil ? host : nil, labels: settings.stack.labels)
         definition.stack.rollsBack = true
     }
 

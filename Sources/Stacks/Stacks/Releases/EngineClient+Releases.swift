@@ -32,6 +32,15 @@ extension EngineClient {
         }
     }
 
+    /// The commit that a stack runs or is about to run. A new staging stack starts with that of production.
+    package func runningCommit(of stack: String) async throws -> StackRelease.Source? {
+        var all = try await releases(of: stack)
+        if all.isEmpty, let production = try await settings(of: stack).stack.staging?.production {
+            all = try await releases(of: production)
+        }
+        return (all.current ?? all.last)?.source
+    }
+
     /// The source of a release; nil if the managers keep none.
     package func source(of release: StackRelease) async throws -> StackSource? {
         guard release.sourceID != nil else { return nil }

@@ -149,7 +149,7 @@ extension ReleaseSpec {
 
 extension EngineClient {
     /// The tasks by which `OneTimeServices` judges these services.
-    func taskHistory(of services: [Service]) async throws -> [ClusterTask] {
+    package func taskHistory(of services: [Service]) async throws -> [ClusterTask] {
         let ids = services.filter { $0.spec.mayStayComplete && !$0.spec.isJob }.map(\.id)
         // More IDs would make the request's target too long.
         let batch = 50

@@ -54,7 +54,7 @@ extension [StackRelease] {
             : "Wait for it, or roll back with 'clusterctl stack rollback \(newest.stack)'."
     }
 
-    /// Whether the newest build of an image was taken back by a rollback. Its name still stands for that build.
+    /// Whether the newest build of an image was taken back by a rollback or replaced by a promotion. Its name still stands for that build.
     ///
     /// - Parameter name: as `PinnedImage.familiarName` has it.
     package func hasWithdrawnBuild(of name: String) -> Bool {
@@ -63,7 +63,11 @@ extension [StackRelease] {
             release.builtImages.filter { PinnedImage($0).familiarName == name && seen.insert($0).inserted }
                 .map { (image: $0, release: release.number) }
         }
-        guard let newest = builds.last, inForce?.builtImages.contains(newest.image) != true else { return false }
+        guard let newest = builds.last else { return false }
+        if contains(where: { $0.number >= newest.release && $0.reason.hasPrefix(bytes: Promotion.reason) }) {
+            return true
+        }
+        guard inForce?.builtImages.contains(newest.image) != true else { return false }
         return contains { $0.isRollback && $0.number > newest.release }
     }
 
@@ -103,6 +107,8 @@ extension StackRelease {
         // A release does not have the arguments of these commands, which may be secret.
         switch reason.cut(byte: " ").before {
         case "edit", "env": return "repeat your 'clusterctl stack \(reason)' command"
+        case Promotion.reason, "refresh":
+            return "repeat your 'clusterctl staging \(reason.cut(byte: " ").before)' command"
         case "restore": return "repeat your 'clusterctl backup restore' command"
         case "upgrade" where template == nil, "update": return "run 'clusterctl stack upgrade \(stack)'"
         case "deploy" where template == nil && source == nil:

@@ -22,7 +22,7 @@ package struct PushSettings: Codable, Sendable {
     package var images: [String]?
     /// The names of `StackSettings.grantedNetworks`.
     package var grantedNetworks: [String]?
-    /// For a preview, the running services of its stack. The client adds them.
+    /// For a preview or a staging stack, the running services of its stack. The client adds them.
     package var parentServices: [ServiceSpec] = []
     /// See `ProjectSources.sharesDigests`; nil from managers of an earlier version.
     package var sharesDigests: Bool?
@@ -75,7 +75,11 @@ package struct PushSettings: Codable, Sendable {
 
 extension EngineClient {
     package func settings(of stack: String) async throws -> PushSettings {
-        try await fetch(PushSettings.self, ["cluster", "stacks", stack, "settings"])
+        var settings = try await fetch(PushSettings.self, ["cluster", "stacks", stack, "settings"])
+        if let production = settings.stack.staging?.production {
+            settings.parentServices = try await services(inStack: production).map(\.spec)
+        }
+        return settings
     }
 
     /// Reads, edits and writes the settings of a stack; again if somebody else has written them in between.

@@ -15,7 +15,7 @@ extension StackSettings {
 
     /// - Throws: `Failure` that names the wrong setting.
     package func validate() throws(Failure) {
-        guard Stack.isName(id), preview.map({ Stack.isName($0.parent) }) ?? true else {
+        guard Stack.isName(id), isolatedFrom.map(Stack.isName) ?? true else {
             throw Failure("invalid stack name")
         }
         for (name, variable) in [variables, previewVariables].joined() {
@@ -54,12 +54,20 @@ extension StackSettings {
         }
         try upstream.map(Self.validate)
         try previewOptions.map(Self.validate)
+        guard let staging else { return }
+        try Self.validate(staging.options)
+        guard preview == nil, previewSeconds == nil else {
+            throw Failure("a staging stack cannot have or be a preview")
+        }
+        if let host = staging.host, RouteHost(host)?.isPattern != false {
+            throw Failure("invalid host name '\(host.prefix(80))'. Use one such as staging.example.com")
+        }
     }
 
     /// Whether it has a member that managers before version 0.4.0 would drop.
     package var needsCurrentManagers: Bool {
         [variables, previewVariables].joined().contains { $0.value.isHidden } || folder != nil || logins != nil
-            || imageWebhookSecret != nil || previewOptions != nil
+            || imageWebhookSecret != nil || previewOptions != nil || staging != nil
             || upstream.map { $0.isSSH || $0.tags != nil || $0.apiURL != nil } == true
     }
 

@@ -95,7 +95,7 @@ extension SettingTable {
         "StackSettings.version StackSettings.createdAt StackSettings.updatedAt StackSettings.claimant StackSettings.owner":
             .harmless,
         "StackSettings.keptForVolumes StackSettings.grantedNetworks": .harmless,
-        "StackSettings.id StackSettings.preview": .init(.claims, preview: .adapt),
+        "StackSettings.id StackSettings.preview StackSettings.staging": .init(.claims, preview: .adapt),
         "StackSettings.labels": .init(.claims),
         "StackSettings.variables": .init(.runsCommand, preview: .drop),
         "StackSettings.previewVariables StackSettings.folder": .init(.runsCommand),

@@ -118,6 +118,7 @@ public struct StackSettings: ClusterObject {
     public var logins: [String: String]?
     public var upstream: Upstream?
     public var preview: Preview?
+    public var staging: Staging?
     /// The secret of the webhook that starts a look for newer images. Needs `CommandLevel.apps`.
     public var imageWebhookSecret: String?
     /// The team's token that has chosen `labels`; nil if an administrator has chosen or confirmed them. An administrator's request
@@ -133,8 +134,8 @@ public struct StackSettings: ClusterObject {
     public var keptForVolumes: [String]?
 
     public var name: String? { nil }
-    /// The stack that this one belongs to, as its preview or its copy.
-    public var parent: String? { preview?.parent ?? owner?.original }
+    /// The stack that this one belongs to, as its preview, its staging stack or its copy.
+    public var parent: String? { isolatedFrom ?? owner?.original }
 
     /// Whether it has nothing but the owner.
     public var isBlank: Bool {
@@ -175,6 +176,7 @@ public struct StackSettings: ClusterObject {
         case logins = "Logins"
         case upstream = "Upstream"
         case preview = "Preview"
+        case staging = "Staging"
         case imageWebhookSecret = "ImageWebhookSecret"
         case claimant = "Claimant"
         case owner = "Owner"

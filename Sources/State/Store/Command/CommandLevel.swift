@@ -129,6 +129,8 @@ public enum CommandLevel {
     public static let clientAddresses = 16
     /// The variables that a release has, the inputs of kept sources, the values that an override hides, and the variables of removed stacks.
     public static let variableUse = 16
+    /// `StackSettings.staging`.
+    public static let staging = 16
     /// The level of managers that announce none.
     public static let first = 1
 }

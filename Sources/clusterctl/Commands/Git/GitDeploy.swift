@@ -83,8 +83,8 @@ enum GitDeploy: Command {
     }
 
     private static func deployRunningCommit(of stack: String, _ deployment: CommitDeployment) async throws {
-        try await deployment.run(as: stack) { releases, _ in
-            guard let source = (releases.current ?? releases.last)?.source else {
+        try await deployment.run(as: stack) { _, _ in
+            guard let source = try await deployment.session.engine.runningCommit(of: stack) else {
                 throw Failure("the stack \(stack) was not deployed from git")
             }
             guard await deployment.git.commit(source.commit) != nil else {

@@ -82,6 +82,8 @@ enum Deploy: Command {
     private static func original(
         of name: String, _ settings: PushSettings?, _ arguments: Arguments, _ session: Session
     ) async throws -> String? {
+        // A staging stack gets neither.
+        guard settings?.stack.staging == nil else { return nil }
         if let parent = settings?.stack.parent { return parent }
         guard arguments.flag("stack"), let own = try? StackFileArguments.defaultName(arguments).name, own != name
         else { return nil }

@@ -40,9 +40,11 @@ enum StackFileArguments {
         }
     }
 
-    /// - Parameter stored: finds a variable of the stack. The environment takes precedence over it.
+    /// - Parameters:
+    ///   - staging: the variables of a staging stack, which replace the project's env files; nil for other stacks.
+    ///   - stored: finds a variable of the stack. The environment takes precedence over it.
     static func project(
-        _ arguments: Arguments, name: String?, skipsEnvFiles: Bool = false,
+        _ arguments: Arguments, name: String?, skipsEnvFiles: Bool = false, staging: [String: String]? = nil,
         stored: @escaping (String) -> String? = { _ in nil }
     ) throws -> (Project, ProjectSources) {
         let folder = try currentFolder()
@@ -59,6 +61,11 @@ enum StackFileArguments {
             // A folder with this name is usually a virtual environment of Python.
             if path.hasSuffix("/.env"), Files.isDirectory(path) { return nil }
             return Files.exists(path) ? try Files.read(path, limit: limit) : nil
+        }
+        if let staging {
+            request.isStaging = true
+            request.ignoresEnvFiles = true
+            sources.variablesInPlaceOf = { _ in staging }
         }
         if skipsEnvFiles { sources.variablesInPlaceOf = { _ in [:] } }
         do { return (try Project(request, from: sources), sources) } catch { throw Failure("\(error)") }
@@ -105,12 +112,16 @@ enum StackFileArguments {
                     "Using variables of 'clusterctl stack env': \(used.sorted().joined(separator: ", "))")
             }
         }
-        let (project, found) = try project(arguments, name: name) { variable in
+        let staging = settings?.stack.staging.map { _ in variables.mapValues(\.value) }
+        let (project, found) = try project(arguments, name: name, staging: staging) { variable in
             if variables[variable] != nil { used.insert(variable) }
             return variables[variable]?.value
         }
         var sources = found
-        sources.hiddenValues = variables.values.filter(\.isHidden).map(\.value)
+        let replaced = Set(project.inputs?.replacedFiles ?? []).sorted().compactMap { $0.split(byte: "/").last }
+        for file in replaced { session.console.warn("The variables of \(name) take the place of \(file)") }
+        // No Compose file has asked to show the secrets that take the place of an env file.
+        sources.hiddenValues = variables.values.filter { $0.isHidden || $0.isSecret && !replaced.isEmpty }.map(\.value)
         if arguments.flag("prune"), let file = project.emptyFiles.first {
             throw Failure(
                 "\(file) is empty, and --prune would remove the services that it had",

@@ -183,7 +183,7 @@ enum StackRemove: Command {
             record = settings
             var others = settings
             others.variables = [:]
-            if !others.isBlank, settings.preview == nil, settings.keptForVolumes == nil {
+            if !others.isBlank, settings.isolatedFrom == nil, settings.keptForVolumes == nil {
                 session.console.line("settings of \(stack) removed")
             }
         } catch let error as EngineError where error.isUnknownCall {}

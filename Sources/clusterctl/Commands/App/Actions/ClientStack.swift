@@ -53,6 +53,7 @@ struct ClientStack {
         guard Stack.isName(connection.name) else {
             throw arguments.invalid("database", connection.name, "up to 62 letters, digits, '-' and '_'")
         }
+        try await checkStaging(connection)
         guard arguments.flag("service") else { return connection }
         let keys = try await StackEdit.keys(of: arguments.values("service"), in: name, session)
         if try await !session.engine.services(inStack: name).isEmpty {
@@ -60,6 +61,22 @@ struct ClientStack {
         }
         connection.services = keys.sorted()
         return connection
+    }
+
+    /// Keeps a staging stack from production's database, which a command would otherwise open, replace or lock.
+    private func checkStaging(_ connection: StackConnection) async throws {
+        guard let staging = settings.staging else { return }
+        guard staging.allowsOutbound else {
+            throw Failure(
+                "\(name) has no outbound access, which the network of \(connection.provider) would give it",
+                hint: "Run 'clusterctl staging configure \(name) --outbound allow' first.")
+        }
+        let taken = try await ClientStack(staging.production, session).connections
+        if taken.contains(where: { $0.provider == connection.provider && $0.name == connection.name }) {
+            throw Failure(
+                "\(staging.production) uses the database \(connection.name) of \(connection.provider)",
+                hint: "Leave out --database. 'clusterctl staging refresh \(name)' copies the data.")
+        }
     }
 
     /// Asks before a connection overwrites variables that are not its own.

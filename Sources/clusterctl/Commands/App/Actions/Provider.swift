@@ -7,11 +7,13 @@ import Stacks
 
 /// A stack that other stacks connect to, such as a database. The labels of one of its services declare the commands that do the work.
 struct Provider {
-    /// The labels. The first three are commands for the shell, which read and print JSON.
+    /// The labels. The first four are commands for the shell, which read and print JSON.
     enum Action: String {
         case connect = "martlet.action.connect"
         case disconnect = "martlet.action.disconnect"
         case importData = "martlet.action.import"
+        /// Like `importData`, but it leaves the source writable.
+        case clone = "martlet.action.clone"
         /// The variables that a restored stack generates again.
         case restore = "martlet.action.restore"
         /// Whether a restored stack joins the network of its source until it is ready.

@@ -249,6 +249,7 @@ enum StackConfigure: Command {
         let needsHost = "needs 'clusterctl proxy update --dashboard-host HOST'"
         let rows: [(String, String?)] = [
             ("Owner", settings.owner?.description), ("Copy of", settings.owner?.original),
+            ("Staging stack of", settings.staging?.production),
             ("Images", all.images?.isEmpty == false ? all.images?.joined(separator: ", ") : nil),
             ("Granted networks", all.grantedNetworks?.joined(separator: ", ")),
             (
