@@ -52,6 +52,12 @@ class PageTest(unittest.TestCase):
         if title:
             self.expect_title(title)
 
+    def choose(self, group, section):
+        """Opens a section through a group of the menu that is folded."""
+        menu = self.page.get_by_role("navigation", name="Sections")
+        menu.get_by_text(group, exact=True).click()
+        menu.get_by_role("link", name=section).click()
+
     def expect_title(self, title):
         expect(self.page.get_by_role("heading", level=1)).to_have_text(title)
 
@@ -61,11 +67,11 @@ class PageTest(unittest.TestCase):
     def row(self, text):
         return self.main.get_by_role("row").filter(has_text=text)
 
-    def deploy(self, name, *options, script=None, wait=True, remove=True):
+    def deploy(self, name, *options, image="web:1", script=None, wait=True, remove=True):
         """Creates a service, by default with a web server. With `remove` it is removed after the test."""
         if remove:
             self.addCleanup(ctl, "service", "rm", name)
-        ctl("service", "deploy", name, "--image", "web:1", "--update-monitor", "1s", *options,
+        ctl("service", "deploy", name, "--image", image, "--update-monitor", "1s", *options,
             *([] if wait else ["--detach"]), *(["--", "sh", "-c", script] if script else []))
 
     def create(self, name, **container):

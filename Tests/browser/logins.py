@@ -65,8 +65,8 @@ class LoginTest(case.PageTest):
         self.button("Add a second factor").click()
         expect(self.dialog.get_by_role("img", name="QR code")).to_be_visible()
         key = self.dialog.locator("code").inner_text()
-        self.dialog.get_by_label("Present password").fill(PASSWORD)
-        self.dialog.get_by_label("Code of the app").fill(one_time_code(key))
+        self.dialog.get_by_label("Current password").fill(PASSWORD)
+        self.dialog.get_by_label("Code from the app").fill(one_time_code(key))
         expect(self.dialog.get_by_role("button", name="Add", exact=True)).to_be_enabled()
         self.inspect("second-factor")
         self.dialog.get_by_role("button", name="Add", exact=True).click()
@@ -82,7 +82,7 @@ class LoginTest(case.PageTest):
 
     def test_administrator_invites_and_removes_a_user_on_the_page(self):
         self.invite("root", "--role", "admin")
-        self.page.get_by_role("link", name="Users").click()
+        self.choose("Administration", "Users")
         self.button("Invite").click()
         self.dialog.get_by_label("Name", exact=True).fill("rob")
         self.dialog.get_by_label("Role").select_option("deployer")

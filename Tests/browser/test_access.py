@@ -53,7 +53,7 @@ class AccessTests(PageTest):
         self.open("services", "Services")
         expect(self.main.locator("tbody tr")).to_contain_text(["ours"])
         expect(self.main).not_to_contain_text("shop")
-        expect(self.page.get_by_role("link", name="Audit log")).to_have_count(0)
+        expect(self.page.get_by_role("link", name="Audit log", include_hidden=True)).to_have_count(0)
         self.open("services/shop_app", "Not found")
         self.open("services/ours")
         self.button("Scale").click()
@@ -94,7 +94,7 @@ class AccessTests(PageTest):
         expect(self.main.get_by_role("status")).to_have_text("Connected")
         self.page.keyboard.type("echo $((6 * 7))x\n")
         expect(self.main.locator(".xterm-rows")).to_contain_text("42x")
-        self.page.get_by_role("link", name="Keys").click()
+        self.choose("Cluster", "Key-value store")
         expect(self.main.locator(".table, .empty")).to_be_visible()
         self.page.route("**/session", lambda route: route.fulfill(status=503), times=1)
         self.page.get_by_role("button", name="Log out").click()
@@ -132,7 +132,7 @@ class ConnectionTests(PageTest):
         self.inspect("broken-search")
         self.open("")
         os.kill(pid, signal.SIGCONT)
-        expect(self.main.locator(".verdict")).to_have_text("All is well")
+        expect(self.main.locator(".verdict")).to_have_text("No problems")
 
     def test_lost_connection_is_shown_and_the_page_catches_up(self):
         self.open("services", "Services")

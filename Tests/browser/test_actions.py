@@ -99,6 +99,7 @@ class ActionTests(PageTest):
 
         self.open("deploy/blog")
         expect(self.main.get_by_label("Compose file")).to_have_value(COMPOSE)
+        expect(self.main.get_by_label("Variables")).to_have_value("TAG=1")
         self.main.get_by_label("Variables").fill("TAG=2")
         expect(self.main.locator("[aria-busy=false]")).to_contain_text("web:2")
         self.button("Deploy").click()
@@ -116,7 +117,7 @@ class ActionTests(PageTest):
         self.open("volumes/notes")
         self.button("Move").click()
         self.confirm("Move", "notes moves from host. to host.", "volume move notes --node host.")
-        expect(self.main.locator(".title")).to_contain_text("In order")
+        expect(self.main.locator(".title")).to_contain_text("OK")
         self.wait_until_running("notes")
         ctl("backup", "run")
         ctl("exec", "notes", "--", "sh", "-c", "echo second >/www/note")

@@ -9,7 +9,7 @@ import tempfile
 
 from playwright.sync_api import expect
 
-from case import PageTest
+from case import TIMEOUT_MS, PageTest
 from dashboard import ctl
 
 TEMPLATES = pathlib.Path(__file__).resolve().parent.parent / "testbed" / "app-templates"
@@ -63,6 +63,23 @@ class ApplicationTests(PageTest):
         expect(self.main.locator(".facts")).to_contain_text(re.compile("notes.test.*Last backup.*Template"))
         self.inspect("application")
 
+    def test_postgres_is_installed_without_a_catalog_and_shows_its_role_and_archive(self):
+        self.remove_afterwards("postgres")
+        with tempfile.TemporaryDirectory() as catalog:
+            ctl("app", "configure", "--templates", catalog)
+        self.open("new/templates", "Templates")
+        self.main.get_by_role("button", name="PostgreSQL").click()
+        expect(self.dialog.locator("[aria-busy=false]")).to_contain_text("service postgres_db")
+        expect(self.dialog.locator(".notice")).to_have_count(0)
+        self.dialog.get_by_role("button", name="Install").click()
+        # It builds an image and creates a database.
+        expect(self.dialog.get_by_role("status")).to_have_text(re.compile("Done|Failed"), timeout=5 * TIMEOUT_MS)
+        self.dialog.get_by_role("link", name="Open the page of postgres").click()
+        expect(self.row("postgres_db.1")).to_contain_text(re.compile("Leader.*primary, no standby"))
+        archive = self.main.get_by_role("table", name="Archives").get_by_role("row")
+        self.reload_until(archive.filter(has_text=re.compile("postgres_db.*OK.*volume postgres_archive")))
+        self.inspect("postgres")
+
     def test_requests_of_a_template_are_warnings(self):
         self.open("new/templates?q=watches")
         expect(self.main.locator(".template")).to_have_count(1)
@@ -101,6 +118,8 @@ class ApplicationTests(PageTest):
         self.dialog.get_by_label("NAME=VALUE").fill("SMTP=mail.test")
         self.dialog.get_by_label("Give them to").select_option("web")
         self.confirm("Set", r"\+ SMTP", "stack env set journal --env-file .env --service web")
+        self.open("stacks/journal/source")
+        expect(self.main).to_contain_text("comes from a template")
         self.button("Edit the override").click()
         override = self.dialog.get_by_label("Compose override file")
         override.fill("services: {web: {volumes: ['more:/more']}}\nvolumes: {more: {}}\n" + override.input_value())
@@ -109,18 +128,18 @@ class ApplicationTests(PageTest):
 
         publish("second")
         self.open("stacks/journal", "journal")
-        self.button("Look now").click()
-        self.button("Take the newer builds").click()
+        self.button("Check now").click()
+        self.button("Update images").click()
         self.confirm("Upgrade", "journal_web", "stack upgrade journal")
 
         ctl("backup", "run", "--stack", "journal")
         self.open("stacks/journal/settings")
         self.button("Remove the stack").click()
-        self.dialog.get_by_label("Its data").select_option("--volumes")
+        self.dialog.get_by_label("Volumes").select_option("--volumes")
         self.confirm("Remove", "journal_more", "stack rm --volumes journal")
         self.open("new", "New application")
-        self.button("Bring back a removed application").click()
-        self.dialog.get_by_label("Its name").fill("journal")
+        self.button("Restore a removed application").click()
+        self.dialog.get_by_label("Stack").fill("journal")
         self.confirm("Restore", "restore the stack journal", "backup restore --stack journal")
         self.assertEqual(ctl("exec", "journal_web", "sh", "-c", "echo $BUILD $SMTP $PASSWORD $(cat /more/note)"),
                          f"second mail.test {password} kept")
@@ -128,7 +147,7 @@ class ApplicationTests(PageTest):
     def test_removing_a_protection_needs_a_tick(self):
         self.install("guarded")
         ctl("stack", "edit", "guarded", "--service", "web", "--label", "martlet.route.allow=192.0.2.0/24")
-        self.open("stacks/guarded/settings", "guarded")
+        self.open("stacks/guarded/source", "guarded")
         self.button("Edit the override").click()
         self.dialog.get_by_label("Compose override file").fill("")
         expect(self.dialog.locator(".notice.bad")).to_contain_text("guarded.test loses its allow")
@@ -145,7 +164,7 @@ class ApplicationTests(PageTest):
             self.confirm(verb, plan, f"stack {verb.lower()} diary")
         self.open("stacks/diary/settings")
         self.button("Remove the stack").click()
-        self.dialog.get_by_label("Its data").select_option("--volumes")
+        self.dialog.get_by_label("Volumes").select_option("--volumes")
         self.confirm("Remove", "diary_data", "stack rm --volumes diary")
         self.assertNotIn("diary", ctl("volume", "ls", "--cluster"))
 
@@ -155,7 +174,7 @@ class ApplicationTests(PageTest):
         ctl("exec", "album_web", "sh", "-c", f"echo saved >/data/www/{name}")
         self.open("stacks/album/data", "album")
         self.button("Back up").click()
-        self.confirm("Back up", "/data is saved", "backup run --stack album")
+        self.confirm("Back up", "/data is backed up", "backup run --stack album")
         ctl("exec", "album_web", "rm", f"/data/www/{name}")
         self.button("Restore").click()
         self.confirm("Restore", "album_data is restored", r"backup restore --stack album --backup \w+")
@@ -187,7 +206,7 @@ class ApplicationTests(PageTest):
             "services: {web: {image: 'web:1', init: true, volumes: ['./conf:/conf:ro']}}")
         (folder / "conf" / "a.txt").write_text("from the browser")
         self.open("new", "New application")
-        self.main.get_by_label("Open a folder").set_input_files(folder)
+        self.main.get_by_label("Open a directory").set_input_files(folder)
         self.confirm("Deploy", r"\+ service site_web", "stack deploy site --files send")
         self.assertEqual(ctl("exec", "site_web", "cat", "/conf/a.txt"), "from the browser")
 
@@ -214,3 +233,5 @@ class ApplicationTests(PageTest):
                      "token create follow-hello .* stack configure hello --follow .*")
         self.open("stacks/hello", "hello")
         expect(self.main.locator(".facts")).to_contain_text(os.environ["REPOSITORY"])
+        self.main.get_by_role("link", name="Source").click()
+        expect(self.main).to_contain_text(re.compile("push a commit.*image: .web:1", re.S))

@@ -61,7 +61,7 @@ class SearchTests(PageTest):
         long_line = "yes x | head -n 30000 | tr -d '\\n'; echo ' needle'"
         self.deploy("payments", script=f"printf '%s\\n' {shlex.join(lines)}; {long_line}; {STAY}")
         self.open("services/payments/logs?q=NEEDLE")
-        self.main.get_by_role("link", name="Search all kept logs").click()
+        self.main.get_by_role("link", name="Search all stored logs").click()
         self.reload_until(self.texts.locator("mark").filter(has_text="needle"))
         self.button("Show all 30,007 characters").click()
         expect(self.texts).to_have_text(["x" * 30000 + " needle"])
@@ -153,7 +153,7 @@ class ChartTests(PageTest):
 
         canvas.hover(position={"x": 1, "y": 50})
         expect(memory.locator(".value")).to_have_text("–")
-        expect(self.chart("Processor").locator(".reading")).to_contain_text(re.compile(r"\d\d:\d\d – "))
+        expect(self.chart("CPU").locator(".reading")).to_contain_text(re.compile(r"\d\d:\d\d – "))
         self.page.mouse.move(0, 0)
         canvas.press("End")
         expect(canvas).to_have_attribute("aria-valuetext", re.compile(r"\d\d:\d\d, Memory [\d.]+ MiB$"))
@@ -214,7 +214,7 @@ class TimelineTests(PageTest):
         self.open("services/hungry", "hungry")
         self.reload_until(self.main.get_by_role("slider", name="Memory"))
         ctl("exec", "hungry.1", "touch", "/grow")
-        self.button("Show 1 ended").click()
+        self.button("Show 1 stopped").click()
         self.row("Failed").get_by_role("link", name="hungry.1").click()
         expect(self.main.locator(".diagnosis")).to_contain_text("Exit code 137")
         self.reload_until(self.main.get_by_role("region", name="Last lines").filter(has_text="growing"))

@@ -67,7 +67,7 @@ class LogTests(PageTest):
         expect(self.main.locator(".xterm-rows")).to_contain_text("shop-0")
         self.inspect("terminal")
         self.page.keyboard.press("Control+d")
-        expect(self.main.get_by_role("status")).to_have_text("The shell has ended")
+        expect(self.main.get_by_role("status")).to_have_text("The shell has exited")
 
     def test_keys_typed_into_a_disconnected_terminal_are_not_shortcuts(self):
         self.open("services/shop_redis")

@@ -19,7 +19,7 @@ PASSPHRASE = "correct horse battery"
 class SetupTests(PageTest):
     def setUp(self):
         super().setUp()
-        self.open("setup", "Set-up")
+        self.open("setup", "Setup")
 
     def fill(self, **values):
         for name, value in values.items():
@@ -89,7 +89,7 @@ class SetupTests(PageTest):
         verb = "Accept the terms and order"
         self.confirm(verb, "its terms", "proxy update --accept-terms .*/dir", "0 of 1 certificate issued")
         expect(self.main).to_contain_text("For public.example.com:")
-        self.button("Change authority").click()
+        self.button("Change CA").click()
         self.fill(root=(FOLDER / "pebble.crt").read_text())
         self.confirm(verb, "its terms", "proxy update .* --acme-ca root.pem", "1 of 1 certificate issued")
 

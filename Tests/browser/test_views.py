@@ -1,6 +1,8 @@
 """What the views show, and how a user gets around."""
 
+import pathlib
 import re
+import tempfile
 
 from playwright.sync_api import expect
 
@@ -8,6 +10,16 @@ from case import PageTest
 from dashboard import ctl
 
 MARKUP = "<img src=x onerror=alert(1)>"
+MIGRATIONS = """
+services:
+  plain: {image: "web:1", command: "true"}
+  never: {image: "web:1", command: "true", restart: "no"}
+  web:
+    image: web:1
+    depends_on:
+      plain: {condition: service_completed_successfully}
+      never: {condition: service_completed_successfully}
+"""
 
 
 class ViewTests(PageTest):
@@ -24,17 +36,19 @@ class ViewTests(PageTest):
         ctl("config", "create", "greeting", "-", stdin="hello, config")
         self.addCleanup(ctl, "config", "rm", "greeting")
         for address, text in {
-            "": "All is well", "stacks": "shop.test", "stacks/shop": "shop_redis", "stacks/shop/logs": "shop_db.1",
-            "stacks/shop/releases": "#1", "services": "2 / 2", "services/shop_app": "shop_app.2",
-            "services/shop_app/versions": "present", "services/shop_app/settings": "DATABASE_URL",
+            "": "No problems", "stacks": "shop.test", "stacks/shop": "shop_redis", "stacks/shop/logs": "shop_db.1",
+            "stacks/shop/releases": "#1", "stacks/shop/source": "x-app: &app", "stacks/shop/settings": "pg_isready",
+            "stacks/shop/data": "shop_db-data", "deploy/shop": "No changes", "users": "Invite",
+            "services": "2 / 2", "services/shop_app": "shop_app.2",
+            "services/shop_app/versions": "current", "services/shop_app/settings": "DATABASE_URL",
             "jobs": "30 2 * * *", "services/shop_report": "Runs", "nodes": "shop_db.1", "nodes/host2": "linux",
             "routes": "2 tasks", "volumes": "shop_db-data", "volumes/shop_db-data": "shop_db.1",
             "backups": "Next backup", "images": "Build cache", "secrets": "shop_migrate", "configs": "greeting",
             "configs/greeting": "hello, config", "keys": "shop/", "keys/shop%2Fcolour": "blue", "catalog": "shop_app",
             "catalog/shop_app": "Passing", "timeline": "shop", "logs?stack=shop&q=ready": "shop_db.1",
             "routes/shop.test": "shop_app.1", "audit": "POST /configs/create greeting",
-            "deploy": "paste its Compose file", "setup": "Receivers of alerts",
-            "services/absent": "There is no service", "absent": "names no view",
+            "deploy": "paste its Compose file", "setup": "Alert receivers",
+            "services/absent": "There is no service", "absent": "no page at this address",
         }.items():
             with self.subTest(address):
                 self.open(address)
@@ -66,7 +80,45 @@ class ViewTests(PageTest):
                   for index, tags in enumerate([[], ["web:1"], ["db:1"]])]
         self.page.route("**/api/cluster/images", lambda route: route.fulfill(json=images))
         self.open("images", "Images")
-        expect(self.main.locator("td:first-child")).to_have_text(["db:1", "web:1", "no name"])
+        expect(self.main.locator("td:first-child")).to_have_text(["db:1", "web:1", "untagged"])
+
+    def test_image_that_has_lost_its_tag_is_named_after_the_service_that_runs_it(self):
+        with tempfile.TemporaryDirectory() as folder:
+            for build in "first", "second":
+                pathlib.Path(folder, "Dockerfile").write_text(f"FROM web:1\nENV BUILD={build}\n")
+                ctl("build", "-t", "moved:1", folder)
+                if build == "first":
+                    self.deploy("pinned", image="moved:1")
+        self.open("images?q=moved", "Images")
+        expect(self.main.locator("td:first-child")).to_have_text(["moved:1"] * 2)
+        expect(self.row("pinned")).to_have_count(1)
+
+    def test_menu_begins_with_the_applications_and_unfolds_the_group_of_the_view(self):
+        links = self.page.get_by_role("navigation", name="Sections").get_by_role("link")
+        expect(links).to_contain_text(["Overview", "Stacks", "Services", "Jobs", "Routes", "Logs", "Timeline"])
+        expect(links).to_have_count(7)
+        self.page.keyboard.press("5")
+        self.expect_title("Nodes")
+        expect(links.filter(has_text="Capacity")).to_be_visible()
+
+    def test_starting_task_shows_the_reason_of_the_command_line(self):
+        self.deploy("slow", "--health-cmd", "echo still loading; exit 1", "--health-interval", "1s",
+                    "--health-start-period", "1h", "--health-start-interval", "1s", wait=False)
+        reason = "health check: still loading"
+        expect(self.main.locator(".concerns li").filter(has_text="slow")).to_contain_text(reason)
+        self.open("services/slow", "slow")
+        expect(self.row("Starting")).to_contain_text(reason)
+        self.assertIn(reason, ctl("service", "ps", "slow"))
+        self.inspect("starting")
+
+    def test_finished_migration_is_no_restart(self):
+        self.addCleanup(ctl, "stack", "rm", "migrated")
+        ctl("stack", "deploy", "migrated", "-c", "-", stdin=MIGRATIONS)
+        ctl("service", "deploy", "migrated_exits", "--image", "web:1", "--detach", "--label",
+            "com.docker.stack.namespace=migrated", "--restart-condition", "any", "--", "true")
+        self.open("stacks/migrated/timeline", "migrated")
+        self.reload_until(self.main.get_by_text("migrated_exits.1 exited").first)
+        expect(self.main.locator(".timeline")).not_to_contain_text(re.compile(r"migrated_(plain|never)\.1"))
 
     def test_failing_task_shows_its_exit_code_and_last_lines(self):
         self.deploy("crashes", script="echo 'cannot open /etc/app.conf'; exit 3", wait=False)

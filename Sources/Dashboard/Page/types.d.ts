@@ -74,7 +74,9 @@ declare namespace Api {
       ContainerSpec: {
         Image: string;
         Mounts?: { Type?: string; Source?: string; Target: string }[];
-        Secrets?: { SecretName: string }[];
+        Env?: string[];
+        Healthcheck?: { Test?: string[] };
+        Secrets?: { SecretName: string; File?: { Env?: string } }[];
         Configs?: { ConfigName: string }[];
       };
       RestartPolicy?: { Condition?: string };
@@ -112,7 +114,7 @@ declare namespace Api {
   interface Task {
     ID: string; ServiceID: string; NodeID?: string; Slot?: number; State: string; DesiredState: string;
     Since: string; CreatedAt: string; Err?: string; ExitCode?: number; Unhealthy?: boolean;
-    FailedReadiness?: string; LeaderTerm?: number;
+    Reason?: string; FailedReadiness?: string; LeaderTerm?: number;
   }
 
   interface TaskDetail extends Stored {
@@ -136,6 +138,10 @@ declare namespace Api {
     OverrideFile?: string; CommandValues?: CommandValue[]; EditableServices?: string[];
     VariableStatuses?: Record<string, 'applied' | 'pending' | 'withheld' | 'overridden' | 'unused'>;
   }
+  interface StackSource {
+    Project: string; HiddenValues: string[]; Template?: { Compose: string; Settings: string }; Inputs?: ProjectInputs;
+  }
+  interface ProjectInputs { Folder: string; Request: { Files: string[] }; Files: Labels; Variables: Labels }
   interface Template {
     ID: string; Name?: string; Version?: string; Description?: string; Tags?: string[]; BuiltIn?: boolean;
   }
@@ -215,7 +221,7 @@ declare namespace Api {
     Reason?: string; Notes: string[]; RestoreSeconds?: number;
   }
 
-  interface Image { Id: string; RepoTags: string[]; Size: number; Nodes: string[] }
+  interface Image { Id: string; Digest: string; RepoTags: string[]; RepoDigests?: string[]; Size: number; Nodes: string[] }
   interface DiskUse {
     LayersSize: number;
     Containers?: { SizeRw?: number }[];

@@ -52,7 +52,7 @@ package final class LinkSessions: SessionKeeper {
     }
 
     package func logIn(step: String, by request: HTTPRequest, as secret: String?) throws -> HTTPResponse {
-        throw HTTPError(.notFound, "this dashboard has the rights of clusterctl, and no accounts")
+        throw HTTPError(.notFound, "this dashboard has the permissions of clusterctl, and no accounts")
     }
 
     package func close(_ secret: String, from peer: HTTPPeer) {

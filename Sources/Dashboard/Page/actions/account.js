@@ -9,7 +9,7 @@ const BASE32 = 'ABCDEFGHIJKLMNOPQRSTUVWXYZ234567';
 
 /** @param {string} name @param {string} label */
 const passwordField = (name, label) => ({ name, label, input: { type: 'password' } });
-const presentPassword = passwordField('Password', 'Present password');
+const presentPassword = passwordField('Password', 'Current password');
 
 /**
  * @param {Child} view
@@ -52,7 +52,7 @@ export function addSecondFactor(user) {
   return {
     title: 'Add a second factor',
     verb: 'Add',
-    fields: [presentPassword, { name: 'Code', label: 'Code of the app', input: { inputmode: 'numeric' } }],
+    fields: [presentPassword, { name: 'Code', label: 'Code from the app', input: { inputmode: 'numeric' } }],
     async plan({ Password, Code }) {
       const src = await picture;
       return change([

@@ -50,7 +50,7 @@ export const removeStack = (stack) => ({
   title: `Remove ${stack}`,
   verb: 'Remove',
   isDestructive: true,
-  fields: [{ name: 'volumes', label: 'Its data',
+  fields: [{ name: 'volumes', label: 'Volumes',
     options: [['', 'Keep the volumes'], ['--volumes', 'Remove them too']] }],
   command: ({ volumes }) => clusterctl('stack', 'rm', volumes, stack),
   plan: ({ volumes }) => planCommand(stack, { Command: 'stack rm', Options: [volumes, '--yes'] }),
@@ -66,7 +66,7 @@ export const upgradeApplication = (stack) => ({
 
 /** @param {string} stack @returns {Action} */
 export const upgradeImages = (stack) => ({
-  title: `Take the newer builds of ${stack}`,
+  title: `Update the images of ${stack}`,
   verb: 'Upgrade',
   command: () => clusterctl('stack', 'upgrade', stack),
   plan: () => planCommand(stack, { Command: 'stack upgrade', Options: ['--yes'] }),
@@ -74,9 +74,9 @@ export const upgradeImages = (stack) => ({
 
 /** @param {string} [name] @returns {Action} */
 export const bringBack = (name = '') => ({
-  title: 'Bring back a removed application',
+  title: 'Restore a removed application',
   verb: 'Restore',
-  fields: [{ name: 'stack', label: 'Its name', value: name, input: { required: true } }],
+  fields: [{ name: 'stack', label: 'Stack', value: name, input: { required: true } }],
   command: ({ stack }) => clusterctl('backup', 'restore', '--stack', stack),
   async plan({ stack }) {
     if (!stack) return { view: undefined };
@@ -106,7 +106,7 @@ export const backUpStack = (stack, places) => ({
   plan: async () => ({
     view: planList(places.map(({ Service, Path, Size, NotSaved }) => ({
       action: NotSaved ? 'wait' : 'create', subject: `${Service} ${Path}`,
-      text: NotSaved ? `is not saved: ${NotSaved}` : `is saved (${bytes(Size)})`,
+      text: NotSaved ? `is not backed up: ${NotSaved}` : `is backed up (${bytes(Size)})`,
     }))),
     async apply() {
       /** @type {Api.Backup} */
@@ -121,7 +121,7 @@ function backupProgress(id) {
   /** @type {Query<Api.Backups>} */
   const listing = query('/cluster/backups', { everyMs: 500 });
   const backup = listing.value?.Backups.find(({ ID }) => ID === id);
-  if (!backup || backup.Phase === 'running') return { tone: 'busy', text: `making the backup ${id}` };
+  if (!backup || backup.Phase === 'running') return { tone: 'busy', text: `creating the backup ${id}` };
   if (backup.Phase !== 'done' || backup.Failures.length) {
     return { tone: 'bad', text: `failed: ${backup.Failures.join('; ')}` };
   }

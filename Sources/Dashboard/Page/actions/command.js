@@ -65,7 +65,7 @@ export async function runCommand(stack, command, afterwards) {
     }
   };
   follow().catch((error) => {
-    run.output += `clusterctl: the connection has ended, and the command may go on (${errorText(error)})`;
+    run.output += `clusterctl: the connection was lost, and the command may still be running (${errorText(error)})`;
   }).finally(() => {
     run.hasEnded = true;
     markChanged('action');

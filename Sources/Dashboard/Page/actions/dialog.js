@@ -12,6 +12,7 @@ import { button, command, loading, notice, select, status, warnings } from '../u
  * @property {string} title
  * @property {string} verb The label of the button that starts it.
  * @property {boolean} [isDestructive]
+ * @property {boolean} [isWide] Whether the plan stands beside the fields.
  * @property {Field[]} [fields]
  * @property {(values: Labels) => string} [command]
  * @property {(values: Labels) => Promise<Plan>} plan Changes nothing.
@@ -41,11 +42,7 @@ export const PASSWORD = { type: 'password', autocomplete: 'new-password' };
 /** Some browsers send text to a server to check its spelling. */
 export const TEXT_FILE = { rows: 2, spellcheck: 'false' };
 
-/**
- * The texts that are not empty, without the space around them.
- * @param {Labels} texts
- * @returns {Labels}
- */
+/** @param {Labels} texts @returns {Labels} Those that are not empty, without the space around them. */
 export const filled = (texts) =>
   Object.fromEntries(Object.entries(texts).map(([name, text]) => [name, text.trim()]).filter(([, text]) => text));
 
@@ -150,20 +147,21 @@ class ActionRun {
       if (progress) closeDialog();
       else this.apply();
     };
-    return h('form.action', { onsubmit },
+    const columns = [this.fields.map((field) => this.field(field)), [
+      h('div', { role: 'alert' }, this.problem && notice('bad', capitalized(this.problem))),
+      plan ? h('div', { 'aria-busy': `${this.isBusy || this.isApplying}` },
+        h('h3', 'Plan'), this.agreement(plan.hazards ?? []), plan.view, warnings(plan.warnings))
+        : this.isBusy && loading(),
+    ]];
+    return h('form.action', { onsubmit, class: action.isWide && !progress && 'wide' },
       h('h2', { id: 'dialog-title' }, action.title),
-      h('div.body', { tabindex: 0 }, progress ? progressView(progress) : [
-        this.fields.map((field) => this.field(field)),
-        h('div', { role: 'alert' }, this.problem && notice('bad', capitalized(this.problem))),
-        plan ? h('div', { 'aria-busy': `${this.isBusy || this.isApplying}` },
-          h('h3', 'Plan'), this.agreement(plan.hazards ?? []), plan.view, warnings(plan.warnings))
-          : this.isBusy && loading(),
-      ]),
+      h('div.body', { tabindex: 0 },
+        progress ? progressView(progress) : columns.map((column) => (action.isWide ? h('div.body', column) : column))),
       action.command && command(action.command(this.shownValues)),
       h('footer',
         this.isApplying && h('span.muted', 'Waiting for the cluster…'),
         !progress && button('Cancel', closeDialog),
-        progress?.tone === 'busy' && h('span.muted', 'It goes on if you close this.'),
+        progress?.tone === 'busy' && h('span.muted', 'It continues if you close this.'),
         // The same element in both phases, and never `disabled`, so that it keeps the focus.
         h('button.primary', {
           class: !progress && action.isDestructive && 'destructive',

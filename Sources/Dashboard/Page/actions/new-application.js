@@ -20,6 +20,9 @@ const DOMAIN = { name: 'domain', label: 'Domain', input: { placeholder: 'app.exa
 const VARIABLES =
   { name: 'variables', label: 'Variables (optional)', input: { ...TEXT_FILE, placeholder: 'NAME=VALUE' } };
 
+/** @type {Labels} The usual variables of the built-in templates. */
+const EXAMPLES = { postgres: 'For example: members=3\nmemory=2g' };
+
 /** @param {string} value */
 const nameField = (value) => ({ name: 'name', label: 'Stack', value, input: { required: true } });
 
@@ -38,7 +41,7 @@ export const installTemplate = ({ ID, Name = ID, BuiltIn }) => ({
   verb: 'Install',
   fields: [
     ...(BuiltIn ? [] : [DOMAIN]), nameField(ID.replaceAll('.', '-')),
-    VARIABLES,
+    { ...VARIABLES, input: { ...TEXT_FILE, placeholder: (BuiltIn && EXAMPLES[ID]) || 'NAME=VALUE' } },
   ],
   command: ({ name, domain, variables }) =>
     clusterctl('app', 'install', ID, '--name', name, domain && '--domain', domain,
@@ -122,7 +125,7 @@ function composeFile({ image, domain, port, variables, volumes }) {
 
 /** @returns {Action} */
 export const followRepository = () => ({
-  title: 'Deploy from a git address',
+  title: 'Deploy from a git repository',
   verb: 'Follow',
   fields: [
     { name: 'url', label: 'Address', input: { placeholder: 'https://git.example.com/shop.git', required: true } },

@@ -1,7 +1,7 @@
 // Shows plans: settings that differ, and what happens to tasks.
 
 import { h } from '../ui/element.js';
-import { composeKey } from '../ui/words.js';
+import { composeKey, isInternalPath } from '../ui/words.js';
 
 const MOST_LINES = 200;
 /** @type {Record<string, string>} */
@@ -36,8 +36,9 @@ function stepText({ Action, Node = 'no node', FormerNode = Node }) {
   return Action === 'replace' ? replace : texts[Action];
 }
 
-/** @param {Api.Difference[]} list */
-export function differenceList(list) {
+/** @param {Api.Difference[]} all */
+export function differenceList(all) {
+  const list = all.filter(({ Path }) => !isInternalPath(Path));
   return list.length > 0 && h('dl.differences',
     list.map(({ Path, Text }) => h('div', h('dt', composeKey(Path)), h('dd', Text.replace(' -> ', ' → ')))));
 }

@@ -2,7 +2,8 @@
 
 import { path } from '../cluster/client.js';
 import {
-  isLive, isUnderWay, isWanted, nodeName, rank, servicesOf, serviceState, taskName, tasksOf, taskState, troubledTasks,
+  isLive, isUnderWay, isWanted, nodeName, rank, servicesOf, serviceState, startingTask, taskName, tasksOf, taskState,
+  troubledTasks,
 } from '../cluster/objects.js';
 import { query } from '../cluster/query.js';
 import { cluster } from '../cluster/state.js';
@@ -22,7 +23,8 @@ export function taskList(tasks) {
   const shown = [...tasks].sort((a, b) => rank(taskState(a).tone) - rank(taskState(b).tone)).slice(0, MOST_TASKS);
   return h('ul.rows',
     tasks.filter((task) => shown.includes(task)).map((task) => h('li', { key: task.ID },
-      link(href('tasks', task.ID), taskName(task)), muted(task.Err ?? nodeName(task.NodeID)), status(taskState(task)))),
+      link(href('tasks', task.ID), taskName(task)), muted(task.Err ?? task.Reason ?? nodeName(task.NodeID)),
+      status(taskState(task)))),
     tasks.length > MOST_TASKS && h('li.muted', `and ${tasks.length - MOST_TASKS} more`));
 }
 
@@ -61,7 +63,8 @@ export function releaseProgress(begun) {
     cause && notice('bad', `Release ${release.Number} failed: ${cause}`),
     details.length > 0 && preformatted(details.join('\n')),
     h('ul.rows', servicesOf(release.Stack).map((service) => h('li', { key: service.ID },
-      link(href('services', service.Spec.Name), service.Spec.Name), status(serviceState(service))))),
+      link(href('services', service.Spec.Name), service.Spec.Name), muted(startingTask(service)?.Reason),
+      status(serviceState(service))))),
     steps && preformatted(steps),
   ];
   const name = `release ${release.Number}`;

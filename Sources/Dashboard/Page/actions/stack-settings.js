@@ -44,7 +44,7 @@ export const setVariables = (stack, present, text = '') => ({
         action: present[subject] ? 'update' : 'create', subject, text: present[subject] ? 'is replaced' : 'is added',
       }))), plan.view],
       warnings: names.filter((name) => present[name]?.Secret)
-        .map((name) => `data that was made with the former ${name} may need that value`),
+        .map((name) => `data that was created with the previous ${name} may need that value`),
     };
   },
 });

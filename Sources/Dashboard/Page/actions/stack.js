@@ -9,7 +9,8 @@ import { releaseProgress } from './progress.js';
 
 /** @typedef {import('./dialog.js').Action} Action */
 
-const OUTCOMES = { create: 'is created', update: 'changes', remove: 'is removed', keep: 'is left over, and stays' };
+const OUTCOMES =
+  { create: 'is created', update: 'changes', remove: 'is removed', keep: 'is not in the file, and is kept' };
 
 /**
  * The releases that a stack can return to, the newest first.
@@ -71,7 +72,7 @@ export async function startRelease(route, body) {
 
 /** @param {Api.StackChange[]} changes */
 export function changeList(changes) {
-  if (!changes.length) return h('p', 'Nothing differs.');
+  if (!changes.length) return h('p', 'No changes.');
   return planList(changes.map((change) => ({
     action: change.Action,
     subject: `${change.Kind} ${change.Name}`,

@@ -10,7 +10,7 @@ const RIGHTS = {
   viewer: 'The user reads everything but secrets.',
   deployer: 'The user changes services, stacks and their data, and opens terminals.',
   admin: 'The user may do everything, and is root on every node.',
-  guest: 'The user has no rights in the cluster, and visits the routes that list the user.',
+  guest: 'The user has no permissions in the cluster, and visits the routes that list the user.',
 };
 
 /** @param {string} text */
@@ -21,10 +21,10 @@ function fields(user) {
   const role = user?.Roles[0];
   return [
     { name: 'role', label: 'Role', value: role?.Name, options: Object.keys(RIGHTS).map((name) => [name, name]) },
-    { name: 'stack', label: 'Only these stacks, with commas', value: role?.Stacks?.join(', ') },
+    { name: 'stack', label: 'Only these stacks, comma-separated', value: role?.Stacks?.join(', ') },
     { name: 'domain', label: 'Domains of their routes', value: role?.Domains?.join(', ') },
     { name: 'group', label: 'Groups', value: user?.Groups.join(', ') },
-    { name: 'email', label: 'Mail address', value: user?.Email },
+    { name: 'email', label: 'Email address', value: user?.Email },
   ];
 }
 
@@ -37,7 +37,7 @@ async function plan(target, { name, role, stack, domain, group, email }) {
   const [Stacks, Domains] = [stack, domain].map((text) => (list(text).length ? list(text) : undefined));
   const Role = { Name: role, Stacks, Domains };
   return {
-    view: h('p', RIGHTS[role], Stacks && ` This holds only for ${Stacks.join(', ')}.`),
+    view: h('p', RIGHTS[role], Stacks && ` This applies only to ${Stacks.join(', ')}.`),
     apply: () => write(target, { Name: name, Role, Groups: list(group), Email: email }),
   };
 }

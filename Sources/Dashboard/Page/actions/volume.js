@@ -59,7 +59,7 @@ export async function planOperation(request) {
 export function operationItems(operations) {
   return operations.flatMap(({ Kind, Volumes, Slots, Source, Target, Size }) => {
     const size = Size === undefined ? '' : ` (${bytes(Size)})`;
-    const restored = `is restored on ${Target}${Source === Target ? '. Its present data is set aside' : ''}`;
+    const restored = `is restored on ${Target}${Source === Target ? '. Its current data is set aside' : ''}`;
     const text = Kind === 'move' ? `moves from ${Source} to ${Target}${size}` : restored;
     return [
       { action: 'update', subject: Volumes.join(', '), text },

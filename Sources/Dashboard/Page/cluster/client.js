@@ -28,7 +28,7 @@ export async function send(method, target, { body, signal } = {}) {
   const { secret } = session;
   const headers = { ...authorization(), 'Content-Type': 'application/json' };
   const response = await fetch(`api${target}`, { method, headers, body: JSON.stringify(body), signal }).catch(() => {
-    throw new ApiError(0, 'the dashboard’s server does not answer');
+    throw new ApiError(0, 'the dashboard’s server does not respond');
   });
   if (response.ok) return response;
   // Every known caller may ask who it is, so a refusal of that means that its token is gone.
@@ -38,7 +38,7 @@ export async function send(method, target, { body, signal } = {}) {
   if (hasEnded && secret === session.secret) forgetSession('Your session has ended.');
   const text = await response.text();
   const message = text.startsWith('{') ? JSON.parse(text).message : text;
-  throw new ApiError(response.status, message || `the API answered with status ${response.status}`);
+  throw new ApiError(response.status, message || `the API responded with status ${response.status}`);
 }
 
 /** @param {string} target @param {AbortSignal} [signal] */

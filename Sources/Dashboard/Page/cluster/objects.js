@@ -140,6 +140,9 @@ export function troubledTasks(service) {
   return [...reasons.values()].flatMap((task) => task ?? []);
 }
 
+/** @param {Api.Service} service A task that has not failed, and says why it does not run or serve yet. */
+export const startingTask = (service) => tasksOf(service).find((task) => task.Reason && isWanted(task));
+
 /**
  * The state of the service that does worst.
  * @param {string} stack
@@ -182,7 +185,7 @@ export const roleOf = (node) => (node.ManagerStatus?.Leader ? 'leader' : node.Sp
 
 /** @param {{Status: string, Warning?: string}} volume A volume or one of its copies. */
 export function volumeState({ Status, Warning }) {
-  if (Status === 'ok') return state(Warning ? 'warning' : 'good', 'in order');
+  if (Status === 'ok') return state(Warning ? 'warning' : 'good', 'OK');
   if (['node down', 'missing'].includes(Status)) return state('bad', Status);
   return state(['released', 'set aside'].includes(Status) ? 'idle' : 'busy', Status);
 }

@@ -17,7 +17,7 @@ export const session = {
 export class LoginError extends Error {
   /** @param {number} status @param {{message?: string, reason?: string}} answer */
   constructor(status, { message, reason }) {
-    super(message ?? `the cluster answered with status ${status}`);
+    super(message ?? `the cluster responded with status ${status}`);
     this.status = status;
     this.reason = reason;
   }
@@ -74,7 +74,7 @@ export const browserSecret = (name) => localStorage.getItem(BROWSER_KEY + name.t
 /** @throws {Error} if the session may still be open. The page then keeps it, so that the user can try again. */
 export async function logOut() {
   const response = await fetch('session', { method: 'DELETE', headers: authorization() });
-  if (!response.ok && response.status !== 401) throw new Error(`the cluster answered with status ${response.status}`);
+  if (!response.ok && response.status !== 401) throw new Error(`the cluster responded with status ${response.status}`);
   forgetSession('');
 }
 

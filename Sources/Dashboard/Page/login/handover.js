@@ -25,6 +25,6 @@ export function terminalView() {
     redraw();
   };
   return loginCard('Log in to clusterctl', state.code
-    ? [h('p', 'Paste this code into your terminal. Whoever gets it has your rights.'), command(state.code)]
+    ? [h('p', 'Paste this code into your terminal. Whoever gets it has your permissions.'), command(state.code)]
     : [h('p', 'Continue only if you have just run “clusterctl user login” yourself.'), form('Continue', submit)]);
 }

@@ -70,7 +70,7 @@ export function providerView() {
   const { Secret, address } = JSON.parse(sessionStorage.getItem(PROVIDER_KEY) ?? '{}');
   const step = once(async () => {
     if (parameter('error')) {
-      const reason = Secret ? parameter('error_description') || parameter('error') : 'no login was begun here';
+      const reason = Secret ? parameter('error_description') || parameter('error') : 'no login was started';
       throw new Error(`the provider has refused the login: ${reason}`);
     }
     const result = await loginStep('end-provider', { Secret, Code: parameter('code'), State: parameter('state') });

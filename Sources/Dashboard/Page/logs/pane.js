@@ -30,7 +30,7 @@ export function logPane(sources, scope) {
   const kept = logsHref({ ...scope, q, 'ignore-case': q && '1', range: range || 'all', from, to });
   return pane.view([
     filterField('Search'), rangeFields({ range, from, to }, RANGES, setParameters),
-    h('a.button', { href: kept }, 'Search all kept logs'),
+    h('a.button', { href: kept }, 'Search all stored logs'),
   ]);
 }
 

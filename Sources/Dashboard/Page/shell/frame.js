@@ -18,6 +18,8 @@ import { toggleTheme } from './theme.js';
 
 loadLater(() => import('./views.js'));
 
+const openGroups = new Set(['Applications']);
+
 export function frame() {
   const [name = '', id, part = ''] = segments();
   const view = () => {
@@ -25,7 +27,7 @@ export function frame() {
     if (!name) return overviewView();
     if (!views) return loading();
     return (id ? views[name]?.detail?.(id, part) : views[name]?.list?.())
-      ?? [header('Not found'), empty('This address names no view.')];
+      ?? [header('Not found'), empty('There is no page at this address.')];
   };
   return [
     h('button.skip', { type: 'button', onclick: () => document.querySelector('main')?.focus() }, 'Skip to the content'),
@@ -49,8 +51,8 @@ function connectionNotice() {
   return !cluster.hasLeader && h('p', h('strong', 'The cluster has no leader.'), ` Tasks keep running.${age}`);
 }
 
-/** @param {string} present */
-function sidebar(present) {
+/** @param {string} current */
+function sidebar(current) {
   const menu = retain(`menu ${location.hash}`, () => ({ isOpen: false }));
   const toggleMenu = () => {
     menu.isOpen = !menu.isOpen;
@@ -62,14 +64,31 @@ function sidebar(present) {
     h('button.find', { type: 'button', onclick: openSearch, 'data-key': '/' }, h('span', 'Search'), h('kbd', '/')),
     h('button.menu', { type: 'button', onclick: toggleMenu, 'aria-expanded': `${menu.isOpen}` },
       'Menu', Boolean(alertCount) && h('span.badge', alertCount)),
-    h('nav', { 'aria-label': 'Sections' }, visibleSections().map(({ name, title, group, key }, index, all) => [
-      group && group !== all[index - 1].group && h('p', group),
-      h('a', { href: href(name), 'aria-current': name === present && 'page', 'data-key': key },
-        h('span', title), !name && Boolean(alertCount) && h('span.badge', alertCount)),
-    ])),
+    navigation(current, alertCount),
     h('div.account',
       cluster.caller?.Name.startsWith('user ') ? h('p', link(href('account'), cluster.caller.Name))
         : h('p.muted', cluster.caller?.Name, cluster.caller?.ReadOnly && ' (read-only)'),
       button('Theme', toggleTheme), button('Help', openKeyHelp, { key: '?' }),
       button('Log out', () => logOut().catch(showFailedLogout))));
+}
+
+/** @param {string} current @param {number | undefined} alertCount */
+function navigation(current, alertCount) {
+  const sections = visibleSections();
+  // Opening a view unfolds its group once. The user may fold it again.
+  const own = sections.find(({ name }) => name === current)?.group;
+  retain(`group ${own}`, () => own && openGroups.add(own));
+  const links = (/** @type {string | undefined} */ group) => sections.filter((section) => section.group === group)
+    .map(({ name, title, key }) => h('a',
+      { href: href(name), 'aria-current': name === current && 'page', 'data-key': key },
+      h('span', title), !name && Boolean(alertCount) && h('span.badge', alertCount)));
+  return h('nav', { 'aria-label': 'Sections' }, [...new Set(sections.map(({ group }) => group))].map((group) => {
+    if (!group) return links(group);
+    const ontoggle = (/** @type {{target: HTMLDetailsElement}} */ { target }) => {
+      if (target.open) openGroups.add(group);
+      else openGroups.delete(group);
+      redraw();
+    };
+    return h('details', { key: group, open: openGroups.has(group), ontoggle }, h('summary', group), links(group));
+  }));
 }

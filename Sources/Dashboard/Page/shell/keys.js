@@ -42,7 +42,7 @@ export function openKeyHelp() {
     [element.dataset.key, element.ariaLabel ?? element.querySelector('span')?.textContent ?? element.textContent]);
   keys.push(['j', 'Next row'], ['k', 'Previous row'], ['Esc', 'Close, or leave a field']);
   openDialog(() => h('div.action',
-    h('h2', { id: 'dialog-title' }, 'Keys in this view'),
+    h('h2', { id: 'dialog-title' }, 'Keyboard shortcuts'),
     h('dl.keys.body', keys.map(([key, label]) => h('div', h('dt', h('kbd', key)), h('dd', label)))),
     h('footer', button('Close', closeDialog))));
 }

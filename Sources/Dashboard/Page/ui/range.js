@@ -10,7 +10,7 @@ const MINUTE_MS = 60000;
 /** @type {[string, string][]} */
 export const LONG_RANGES = [
   ['60', 'Last hour'], ['360', 'Last 6 hours'], ['1440', 'Last day'], ['10080', 'Last 7 days'],
-  ['all', 'All that is kept'],
+  ['all', 'All stored data'],
 ];
 
 /** @param {RangeParameters} parameters @returns {TimeRange} */

@@ -1,4 +1,4 @@
-// The words of a Compose file for the members of a service in the API.
+// The words of a Compose file for the fields of a service in the API.
 
 /** By the start of a path, without `TaskTemplate`. A longer start comes first. */
 const KEYS = Object.entries({
@@ -19,6 +19,13 @@ const KEYS = Object.entries({
 /** The names below these are the user's own. */
 const MAPS = /^(Labels|Sysctls|Options|Annotations)$/;
 
+/** @param {string} name Whether Martlet has added this label for its own use. */
+export const isInternalLabel = (name) =>
+  /^(com\.docker\.(stack|compose|swarm)\.|martlet\.(stack\.|stopped$))/.test(name);
+
+/** @param {string} path Whether it leads to an internal label that only repeats another setting. */
+export const isInternalPath = (path) => /^Labels\.(martlet\.stack\.replicas|com\.docker\.stack\.image)$/.test(path);
+
 /**
  * `ContainerSpec.StopGracePeriod` is `stop_grace_period`.
  * @param {string} path
@@ -33,8 +40,8 @@ export function composeKey(path) {
 }
 
 /**
- * The output of a plan of `clusterctl`, with these words for its settings.
+ * The output of a plan of `clusterctl`, with these words for its settings and without internal labels.
  * @param {string} text
  */
-export const withComposeKeys = (text) =>
-  text.replace(/^( {4})([A-Z]\S*):/gm, (_, margin, path) => `${margin}${composeKey(path)}:`);
+export const withComposeKeys = (text) => text.replace(/^( {4})([A-Z]\S*):(.*\n?)/gm,
+  (_, margin, path, rest) => (isInternalPath(path) ? '' : `${margin}${composeKey(path)}:${rest}`));

@@ -15,9 +15,9 @@ export function auditView() {
       whenEmpty: 'Nothing was changed yet, or the audit log is turned off.',
       text: (entry) => `${entry.who} ${call(entry)} ${entry.node} ${entry.from} ${result(entry).text}`,
       columns: [
-        { title: 'When', width: 8, class: 'minor', cell: (entry) => time(entry.time) },
-        { title: 'Who', width: 11, sort: ({ who }) => who, cell: ({ who }) => who },
-        { title: 'Call', cell: (entry) => h('code', { title: call(entry) }, call(entry)) },
+        { title: 'Time', width: 8, class: 'minor', cell: (entry) => time(entry.time) },
+        { title: 'User', width: 11, sort: ({ who }) => who, cell: ({ who }) => who },
+        { title: 'Request', cell: (entry) => h('code', { title: call(entry) }, call(entry)) },
         { title: 'Result', width: 8, cell: (entry) => status(result(entry)) },
         { title: 'From', width: 12, class: 'minor', cell: ({ from }) => from.replace(/:\d+$/, '') },
         { title: 'Node', width: 8, class: 'minor', sort: ({ node }) => node, cell: ({ node }) => node },

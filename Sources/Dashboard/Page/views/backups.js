@@ -36,7 +36,7 @@ export function backupsView() {
         columns: [
           { title: 'Backup', width: 9, class: 'minor', cell: ({ ID }) => h('code', ID) },
           { title: 'State', width: 9, cell: (backup) => status(backupState(backup)) },
-          { title: 'Made', width: 8, cell: (backup) => time(backup.CreatedAt) },
+          { title: 'Created', width: 8, cell: (backup) => time(backup.CreatedAt) },
           { title: 'Volumes', width: 6, class: 'number minor', cell: (backup) => backup.Volumes },
           { title: 'Size', width: 7, class: 'number', cell: (backup) => bytes(backup.Size) },
           {

@@ -156,7 +156,7 @@ function taskTable({ Name, Tasks }, { amount, text }) {
       { title: 'Task', class: 'wrap', sort: (task) => task.Name, cell: name },
       { title: 'Data', width: 10, cell: (task) => task.HasData && 'On this node' },
       {
-        title: 'Need', width: 8, class: 'number',
+        title: 'Required', width: 8, class: 'number',
         sort: (task) => amount(task.Needed), cell: (task) => text(task.Needed),
       },
     ],

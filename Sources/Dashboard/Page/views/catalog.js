@@ -8,10 +8,10 @@ import { table } from '../ui/table.js';
 
 /** @param {string} [name] */
 export function catalogView(name) {
-  if (name) return [header(name, { parents: [link(href('catalog'), 'Catalog')] }), instanceTable(name)];
+  if (name) return [header(name, { parents: [link(href('catalog'), 'Service catalog')] }), instanceTable(name)];
   /** @type {Query<Record<string, string[]>>} */
   const services = query('/v1/catalog/services', { on: ['service'] });
-  return [header('Catalog', { tools: filterField() }), loaded(services, (tags) => table({
+  return [header('Service catalog', { tools: filterField() }), loaded(services, (tags) => table({
     name: 'Catalog', rows: Object.keys(tags).sort(), key: String, text: (service) => `${service} ${tags[service]}`,
     whenEmpty: 'The catalog is empty.',
     columns: [

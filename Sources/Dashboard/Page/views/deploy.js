@@ -2,27 +2,51 @@
 
 import { actionButton } from '../actions/dialog.js';
 import { changeList, deployStack } from '../actions/stack.js';
-import { exactly, path, send } from '../cluster/client.js';
-import { releasesOf } from '../cluster/objects.js';
+import { exactly, path } from '../cluster/client.js';
+import { servicesOf } from '../cluster/objects.js';
 import { query } from '../cluster/query.js';
-import { href } from '../ui/address.js';
+import { stackSource } from '../cluster/source.js';
+import { href, parameter } from '../ui/address.js';
 import { redraw, retain } from '../ui/draw.js';
 import { h, withText } from '../ui/element.js';
 import { header, link, loaded, notice } from '../ui/parts.js';
+import { SOURCE_NOTES } from './parts/stack-source.js';
 
 const TYPING_PAUSE_MS = 400;
+/** The name that plans have for the merged files, which the user does not see. */
+const MERGED_FILE = '/source';
 const EXAMPLE = 'services:\n  web:\n    image: nginx:1.27\n    ports: ["8080:80"]';
 
-/** @typedef {{name: string, text: string, variables: string, prunes: boolean}} Draft */
+/**
+ * @typedef {object} Draft
+ * @property {string} name
+ * @property {string} text
+ * @property {string} variables
+ * @property {boolean} prunes
+ * @property {string} [replaces] The path of the stored file that the text replaces. The stack keeps its other files.
+ * @property {string} [original] The deployed text that the user began with.
+ */
 
-/** @type {Map<string, Draft>} By the stack in the address. Only in memory, because a file may contain secrets. */
+/** @type {Map<string, Draft>} By the stack and file of the address. Only in memory, because a file may have secrets. */
 const drafts = new Map();
 
 /** @param {string} [stack] */
 export function deployView(stack = '') {
-  const draft = drafts.get(stack) ?? { name: stack, text: '', variables: '', prunes: false };
-  drafts.set(stack, draft);
-  const editor = retain(`editor ${stack}`, () => ({ planned: { ...draft }, timer: 0 }));
+  const title = stack ? `Deploy ${stack}` : 'Deploy a stack';
+  const parents = [stack ? link(href('stacks', stack), stack) : link(href('stacks'), 'Stacks')];
+  const { value: source, error } = stackSource(stack);
+  if (!source) return [header(title, { parents }), loaded({ error }, () => null)];
+  const editable = SOURCE_NOTES[source.kind] ? [] : source.files;
+  const file = editable.find((one) => one.path === parameter('file')) ?? editable[0];
+  const key = `${stack} ${file?.path}`;
+  const draft = drafts.get(key) ?? { name: stack, text: '', variables: '', prunes: false };
+  drafts.set(key, draft);
+  // A new release replaces a draft that the user has not changed, or has deployed.
+  if (file && file.text !== draft.original && [draft.original ?? '', file.text].includes(draft.text)) {
+    Object.assign(draft, { text: file.text, original: file.text, replaces: file.path });
+    draft.variables = source.variables ?? '';
+  }
+  const editor = retain(`editor ${key} ${draft.original}`, () => ({ planned: { ...draft }, timer: 0 }));
   const edit = (/** @type {Partial<Draft>} */ change) => {
     Object.assign(draft, change);
     if (change.text && !draft.name) draft.name = /^name: *["']?([\w-]+)["']?\s*\n/m.exec(change.text)?.[1] ?? '';
@@ -33,34 +57,26 @@ export function deployView(stack = '') {
     }, TYPING_PAUSE_MS);
     redraw();
   };
-  retain(`text ${stack}`, () => deployedText(stack).then((text) => draft.text || edit({ text })));
-  const plan = editor.planned.text.trim() && editor.planned.name ? planOf(editor.planned) : undefined;
+  const plan = editor.planned.text.trim() && editor.planned.name ? planOf(editor.planned, file?.name) : undefined;
   const isCurrent = JSON.stringify(draft) === JSON.stringify(editor.planned);
   const ready = isCurrent && plan?.value?.Release && plan.value.Changes?.length ? plan.value : undefined;
   return [
-    header(stack ? `Deploy ${stack}` : 'Deploy a stack', {
-      parents: [stack ? link(href('stacks', stack), stack) : link(href('stacks'), 'Stacks')],
+    header(title, {
+      parents,
       tools: ready
         && actionButton('Deploy', () => deployStack(draft.name, ready, draft.prunes, variablesOf(draft)),
           { key: 'd', isPrimary: true }),
     }),
+    file?.path && h('p.muted', `This is the cluster’s copy of ${file.name}. `,
+      'Make the same change in your project, or its next deployment undoes it.'),
+    !editable.length && servicesOf(stack).length > 0
+      && notice('warning', SOURCE_NOTES[source.kind], ' A file that you deploy here becomes its source.'),
     h('div.deploy',
       h('div', fields(draft, edit), textEditor(draft.text, plan?.value, (text) => edit({ text }))),
       h('section.card', { 'aria-busy': `${!isCurrent}` }, h('h2', 'Plan'),
         plan ? loaded(plan, planView)
           : h('p.muted', 'Name the stack and paste its Compose file. Nothing changes until you deploy.'))),
   ];
-}
-
-/**
- * The text of the newest release. Only a release that was deployed as text has one.
- * @param {string} stack
- */
-async function deployedText(stack) {
-  const [release] = releasesOf(stack);
-  if (!release) return '';
-  const route = path`/cluster/stacks/${stack}/releases/${release.Number}/compose`;
-  return send('GET', route).then((response) => response.text(), () => '');
 }
 
 /**
@@ -76,10 +92,17 @@ function variablesOf({ variables }) {
     .map(([, name, double, single, bare]) => [name, double ?? single ?? bare]));
 }
 
-/** @param {Draft} draft @returns {Query<Api.StackPlan>} */
-function planOf(draft) {
-  const load = async () => exactly('POST', path`/cluster/stacks/${draft.name}/plan`,
-    { Compose: draft.text, Variables: variablesOf(draft), Prune: draft.prunes });
+/** @param {Draft} draft @param {string} [fileName] @returns {Query<Api.StackPlan>} */
+function planOf(draft, fileName = 'compose.yaml') {
+  /** @param {Api.Remark} remark The lines of other files, such as the override, are not those of the editor. */
+  const placed = ({ File = fileName, Line, Message }) => (File === fileName ? { Line, Message }
+    : { Message: File === MERGED_FILE ? Message : `${File}:${Line}: ${Message}` });
+  const load = async () => {
+    /** @type {Api.StackPlan} */
+    const plan = await exactly('POST', path`/cluster/stacks/${draft.name}/plan`,
+      { Compose: draft.text, Variables: variablesOf(draft), Prune: draft.prunes, Replaces: draft.replaces });
+    return { ...plan, Errors: plan.Errors?.map(placed), Warnings: plan.Warnings?.map(placed) };
+  };
   return query(`plan ${JSON.stringify(draft)}`, { load, on: ['release'], everyMs: Infinity });
 }
 
@@ -91,9 +114,9 @@ function fields(draft, edit) {
     if (text) edit({ text });
   };
   return h('div.toolbar',
-    h('label.field', h('span', 'Stack'),
+    !draft.replaces && h('label.field', h('span', 'Stack'),
       h('input', { value: draft.name, oninput: withText((name) => edit({ name })) })),
-    h('label.field.spread', h('span', 'Variables'), h('input', {
+    !draft.replaces && h('label.field.spread', h('span', 'Variables'), h('input', {
       value: draft.variables, placeholder: 'TAG=2 MODE=fast', oninput: withText((variables) => edit({ variables })),
     })),
     h('label.button', 'Open a file', h('input.unseen', { type: 'file', accept: '.yaml,.yml', onchange: openFile })),

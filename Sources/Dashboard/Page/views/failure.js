@@ -23,14 +23,14 @@ export function failureReport(failure) {
   const { TaskID, Node, EndedAt, Reason, ExitCode, Lines, Changes, Warnings } = failure;
   return [
     h('section.diagnosis.card', { class: ExitCode === 0 ? 'idle' : 'bad' },
-      h('h2', 'Why did it end?'), h('p.reason', Reason),
+      h('h2', 'Why did it exit?'), h('p.reason', Reason),
       h('p.muted', Node && `On ${Node}, `, `${day(EndedAt)} at ${clock(EndedAt)} (`, time(EndedAt), ')',
         ExitCode !== undefined && `. ${exitText(ExitCode)}`)),
     warnings(Warnings?.map((text) => `this report is incomplete: ${text}`)),
     h('section',
-      h('div.heading', h('h2', 'Last lines'), link(logsHref({ task: TaskID, range: 'all' }), 'All its lines')),
-      Lines.length ? foundLines('Last lines', Lines, Lines) : empty('No lines of it are kept.')),
-    section('Memory before the end', memoryChart(failure) ?? empty('Its memory was not measured.')),
+      h('div.heading', h('h2', 'Last lines'), link(logsHref({ task: TaskID, range: 'all' }), 'All its logs')),
+      Lines.length ? foundLines('Last lines', Lines, Lines) : empty('None of its log lines are stored.')),
+    section('Memory before the exit', memoryChart(failure) ?? empty('Its memory was not measured.')),
     section('What changed just before', entryList(Changes) ?? empty('The timeline has no changes for that time.')),
   ];
 }

@@ -10,26 +10,36 @@ import { bytes, compareText } from '../ui/format.js';
 import { facts, filterField, header, loaded, muted, section } from '../ui/parts.js';
 import { table } from '../ui/table.js';
 
-/** @param {Api.Image} a @param {Api.Image} b */
-const namedFirst = ({ RepoTags: [a = ''] }, { RepoTags: [b = ''] }) => Number(!a) - Number(!b) || compareText(a, b);
+/**
+ * An image with the services that run it. They name it by digest, because its tag may have moved to a newer build.
+ * @param {Api.Image} image
+ */
+function withUse(image) {
+  const { Id, Digest, RepoTags, RepoDigests = [] } = image;
+  const digests = [Id, Digest, ...RepoDigests.map((origin) => origin.split('@')[1])];
+  const specs = cluster.service.all().map(({ Spec }) => Spec).filter((spec) => {
+    const [name, digest] = spec.TaskTemplate.ContainerSpec.Image.split('@');
+    return digest ? digests.includes(digest) : RepoTags.includes(name) || RepoTags.includes(`${name}:latest`);
+  });
+  const names = [RepoTags, specs.map(imageOf), RepoDigests.map((origin) => origin.split('@')[0])]
+    .find((candidates) => candidates.length);
+  return { ...image, name: [...new Set(names)].join(', '), users: specs.map(({ Name }) => Name).join(', ') };
+}
+
+/** @param {{name: string}} a @param {{name: string}} b */
+const namedFirst = ({ name: a }, { name: b }) => Number(!a) - Number(!b) || compareText(a, b);
 
 export function imagesView() {
-  /** @param {Api.Image} image */
-  const users = ({ RepoTags }) =>
-    cluster.service.all().filter(({ Spec }) => RepoTags.includes(imageOf(Spec))).map(({ Spec }) => Spec.Name);
   return [
     header('Images', { tools: filterField() }),
     loaded(images(), (rows) => table({
-      name: 'Images', rows: [...rows].sort(namedFirst), key: ({ Id, RepoTags }) => `${Id} ${RepoTags}`,
+      name: 'Images', rows: rows.map(withUse).sort(namedFirst), key: ({ Id, RepoTags }) => `${Id} ${RepoTags}`,
       whenEmpty: 'There are no images.',
-      text: ({ Id, RepoTags, Nodes }) => `${RepoTags} ${Id} ${Nodes.map(nodeName)}`,
+      text: ({ Id, name, users, Nodes }) => `${name} ${users} ${Id} ${Nodes.map(nodeName)}`,
       columns: [
-        {
-          title: 'Image', sort: ({ RepoTags }) => RepoTags[0],
-          cell: ({ RepoTags }) => RepoTags.join(', ') || muted('no name'),
-        },
+        { title: 'Image', class: 'wrap', sort: ({ name }) => name, cell: ({ name }) => name || muted('untagged') },
         { title: 'ID', width: 9, class: 'minor', cell: ({ Id }) => h('code', Id.replace('sha256:', '').slice(0, 12)) },
-        { title: 'Used by', class: 'minor', cell: (image) => users(image).join(', ') },
+        { title: 'Used by', class: 'minor wrap', cell: ({ users }) => users },
         { title: 'Nodes', class: 'minor', cell: ({ Nodes }) => Nodes.map(nodeName).sort().join(', ') },
         { title: 'Size', width: 7, class: 'number', sort: ({ Size }) => Size, cell: ({ Size }) => bytes(Size) },
       ],

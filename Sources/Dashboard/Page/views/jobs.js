@@ -15,7 +15,7 @@ export function jobsView() {
   const summaries = new Map(jobs().value?.map((job) => [job.ID, job]));
   return [header('Jobs', { tools: filterField() }), table({
     name: 'Jobs', rows: cluster.service.all().filter(isJob), key: ({ ID }) => ID, text: ({ Spec }) => Spec.Name,
-    whenEmpty: 'There are no jobs. A job is a service whose tasks end, run on request or by a schedule.',
+    whenEmpty: 'There are no jobs. A job is a service whose tasks run to completion, on demand or on a cron schedule.',
     columns: [
       { title: 'Job', cell: ({ Spec }) => link(href('services', Spec.Name), Spec.Name) },
       { title: 'Last run', width: 10, cell: (job) => status(serviceState(job)) },
@@ -44,7 +44,7 @@ export function runTable(runs) {
       },
       { title: 'State', width: 9, cell: (run) => status(runState(run)) },
       { title: 'Started', width: 8, cell: (run) => time(run.StartedAt) },
-      { title: 'Took', width: 6, class: 'minor', cell: length },
+      { title: 'Duration', width: 6, class: 'minor', cell: length },
       { title: 'Cause', width: 7, class: 'minor', cell: (run) => run.Cause },
       { title: 'Details', class: 'minor wrap', cell: (run) => [...pairs(run.Parameters), run.Message].join(' ') },
     ],

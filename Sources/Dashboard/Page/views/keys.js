@@ -20,8 +20,8 @@ export function keysView(key = '') {
   const folders = parts.slice(0, -1)
     .map((part, index) => link(href('keys', parts.slice(0, index + 1).join('')), name(part)));
   return [
-    header(name(parts.at(-1) ?? 'Keys'), {
-      parents: [key && link(href('keys'), 'Keys'), ...folders], tools: isFolder && filterField(),
+    header(name(parts.at(-1) ?? 'Key-value store'), {
+      parents: [key && link(href('keys'), 'Key-value store'), ...folders], tools: isFolder && filterField(),
     }),
     loaded(isAbsent ? { value: [] } : answer, (rows) => (isFolder ? folderTable(key, rows) : keyFacts(rows[0]))),
   ];

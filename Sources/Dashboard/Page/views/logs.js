@@ -33,7 +33,7 @@ export function logsView() {
   const { lines, revision, problem, isLoading } = search;
   return [
     header('Logs'),
-    h('nav.tabs', { 'aria-label': 'Kinds of logs' }, tab('', 'Output of tasks'), tab('routes', 'Requests of routes')),
+    h('nav.tabs', { 'aria-label': 'Log types' }, tab('', 'Container logs'), tab('routes', 'Access logs')),
     searchForm(filters, start),
     h('div.notices', { role: 'alert' }, problem && notice('bad', capitalized(problem)),
       warnings([...search.warnings].map((text) => `the result is incomplete: ${text}`))),
@@ -41,7 +41,7 @@ export function logsView() {
     command(searchCommand(filters, PAGE_HITS)),
     lines.length > 0 && foundLines('Hits', lines, `${key} ${revision}`, highlight(filters)),
     !lines.length && !isLoading && !problem
-      && empty(search.warnings.size ? 'Nothing was found on the nodes that answered.' : 'Nothing was found.'),
+      && empty(search.warnings.size ? 'Nothing was found on the nodes that responded.' : 'Nothing was found.'),
     footer(search, filters),
   ];
 }

@@ -20,7 +20,7 @@ const SKIPPED = /(^|\/)(\.git|node_modules)\//;
 
 export const newApplicationView = () =>
   [header('New application', { parents: [link(href('stacks'), 'Stacks')] }), applicationChoices(),
-    h('div.toolbar', actionButton('Bring back a removed application', bringBack))];
+    h('div.toolbar', actionButton('Restore a removed application', bringBack))];
 
 export function applicationChoices() {
   const upload = retain('project upload', () => ({ problem: '' }));
@@ -36,11 +36,11 @@ export function applicationChoices() {
     h('div.choices',
       choice('Template', 'A ready application, with generated passwords and HTTPS.',
         h('a.button.primary', { href: href('new', 'templates') }, 'Choose a template')),
-      choice('Git address', 'Builds a repository, and deploys each new commit.',
+      choice('Git repository', 'Builds a repository, and deploys each new commit.',
         may('admin', 'cluster') ? button('Follow a repository', () => openAction(followRepository()))
           : muted('This needs an administrator.')),
       choice('Compose file', 'Your project, with the files that it mounts or builds.',
-        h('label.button', 'Open a folder', h('input.unseen', { type: 'file', webkitdirectory: '', onchange })),
+        h('label.button', 'Open a directory', h('input.unseen', { type: 'file', webkitdirectory: '', onchange })),
         h('a.button', { href: href('deploy') }, 'Paste a file')),
       choice('Image', 'One container behind a domain.', button('Run an image', () => openAction(deployImage())))),
     upload.problem && notice('bad', upload.problem),
@@ -53,7 +53,7 @@ async function openProject(all) {
   if (!files.length) return;
   const size = files.reduce((sum, file) => sum + file.size, 0);
   if (size > MOST_PROJECT_BYTES) {
-    throw new Error(`The folder has ${bytes(size)}, and a browser can send 10 MB. Use 'clusterctl stack deploy'.`);
+    throw new Error(`The directory has ${bytes(size)}, and a browser can send 10 MB. Use 'clusterctl stack deploy'.`);
   }
   const entries = await Promise.all(files.map(async (file) =>
     [file.webkitRelativePath.replace(/^[^/]*\//, ''), await base64(file)]));
@@ -90,7 +90,7 @@ export function templatesView() {
     loaded(templates, (all) => {
       const found = [...first, ...all.filter(fits).filter(({ ID }) => !builtIn.some((other) => other.ID === ID))];
       return [
-        found.length ? h('div.choices', found.slice(0, list.length).map(templateCard)) : empty('No template fits.'),
+        found.length ? h('div.choices', found.slice(0, list.length).map(templateCard)) : empty('No template matches.'),
         found.length > list.length && h('p', button(`Show more of ${count(found.length, 'template')}`, showMore)),
       ];
     }),

@@ -33,7 +33,7 @@ export function nodeView(id) {
     facts([
       ['Role', capitalized(roleOf(node))],
       ['Address', node.Status.Addr],
-      ['Processor', [processor(used?.NanoCPUs && used.NanoCPUs / cores), muted(` of ${count(cores, 'core')}`)]],
+      ['CPU', [processor(used?.NanoCPUs && used.NanoCPUs / cores), muted(` of ${count(cores, 'core')}`)]],
       ['Memory', [bytes(used?.MemoryBytes), muted(` of ${bytes(Resources.MemoryBytes)}`)]],
       ['Platform', `${Platform.OS} ${Platform.Architecture}`],
       ['Version', Engine.EngineVersion],

@@ -39,12 +39,12 @@ export function overviewView() {
 function verdict(alerted, unready) {
   const urgent = alerted.filter(({ tone }) => tone !== 'idle');
   /** @type {State} */
-  let state = { tone: 'good', text: alerted.length ? 'All alerts are silenced' : 'All is well' };
+  let state = { tone: 'good', text: alerted.length ? 'All alerts are silenced' : 'No problems' };
   if (urgent.length) {
     const text = `${count(urgent.length, 'alert')} ${urgent.length === 1 ? 'needs' : 'need'} attention`;
     state = { tone: urgent[0].tone, text };
   } else if (cluster.problem || !cluster.hasLeader || alerts().error) {
-    state = { tone: 'idle', text: 'The present state is unknown' };
+    state = { tone: 'idle', text: 'The current state is unknown' };
   } else if (!alerts().value) {
     state = { tone: 'idle', text: 'Checking…' };
   } else if (unready.length) {
@@ -75,7 +75,7 @@ function nodeTiles() {
   const isMeasured = rows.some((row) => row.MemoryBytes !== undefined);
   return [
     tile(href('nodes'), 'Nodes', `${up.length}`, `of ${nodes.length} up`, null),
-    tile(href('nodes'), 'Processor', isMeasured ? rounded(total('NanoCPUs') / 1e9) : UNKNOWN,
+    tile(href('nodes'), 'CPU', isMeasured ? rounded(total('NanoCPUs') / 1e9) : UNKNOWN,
       `of ${count(total('CPULimit') / 1e9, 'core')}`, meter(total('NanoCPUs'), total('CPULimit'))),
     tile(href('nodes'), 'Memory', isMeasured ? bytes(total('MemoryBytes')) : UNKNOWN,
       `of ${bytes(total('MemoryLimit'))}`, meter(total('MemoryBytes'), total('MemoryLimit'))),

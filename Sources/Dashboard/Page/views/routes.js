@@ -31,7 +31,7 @@ export function routesView() {
     table({
       name: 'Routes', rows: Routes, key: (route) => `${route.Route} ${route.ServiceID}`,
       text: (route) => `${route.URL} ${route.Service}`,
-      whenEmpty: 'There are no routes. The label martlet.route gives a service a host name with HTTPS.',
+      whenEmpty: 'The reverse proxy has no routes. The label martlet.route gives a service a host name with HTTPS.',
       columns: [
         { title: 'Route', sort: routeName, cell: (route) => link(href('routes', route.Route), routeName(route)) },
         { title: 'Service', width: 11, cell: serviceLink },

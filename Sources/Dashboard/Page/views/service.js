@@ -15,6 +15,7 @@ import { h } from '../ui/element.js';
 import { bytes, pairs, processor } from '../ui/format.js';
 import { facts, header, lines, link, loaded, muted, notFound, section, tabs, time } from '../ui/parts.js';
 import { table } from '../ui/table.js';
+import { isInternalLabel } from '../ui/words.js';
 import { runTable } from './jobs.js';
 import { serviceCharts } from './parts/charts.js';
 import { alertConcerns, concernList } from './parts/concerns.js';
@@ -47,12 +48,9 @@ export function serviceView(name, part) {
     part === 'logs' && logPane([path`/services/${service.ID}`], { service: service.Spec.Name }),
     part === 'timeline' && timelinePart({ service: service.ID }),
     part === 'versions' && versionTable(service),
-    part === 'settings' && serviceSettings(service.Spec, networkName),
+    part === 'settings' && serviceSettings(service),
   ];
 }
-
-/** @param {string} id */
-const networkName = (id) => query(path`/networks/${id}`, { everyMs: Infinity }).value?.Name ?? id;
 
 /** @param {Api.Service} service */
 function terminalLink(service) {
@@ -79,6 +77,7 @@ function summary(service) {
   const { ContainerSpec, Placement } = service.Spec.TaskTemplate;
   const volumes = ContainerSpec.Mounts?.flatMap(({ Type, Source }) => (Type === 'volume' && Source) || []) ?? [];
   const releases = releasesOf(stackOf(service));
+  const labels = pairs(service.Spec.Labels).filter((pair) => !isInternalLabel(pair.split('=')[0])).sort();
   const diagnosis = serviceDiagnosis(service);
   // The diagnosis says more than the alerts about tasks do.
   const alerts = alertConcerns().filter(({ alert }) =>
@@ -91,7 +90,7 @@ function summary(service) {
       ['Image', imageOf(service.Spec)],
       ['Address', lines(addresses([service]))],
       ['Schedule', service.Spec.Labels?.['martlet.schedule']],
-      ['Processor', used?.NanoCPUs !== undefined && [processor(used.NanoCPUs), limit(used.CPULimit, processor)]],
+      ['CPU', used?.NanoCPUs !== undefined && [processor(used.NanoCPUs), limit(used.CPULimit, processor)]],
       ['Memory', used?.MemoryBytes !== undefined && [bytes(used.MemoryBytes), limit(used.MemoryLimit, bytes)]],
       ['Release', releases.length > 0 && releaseText(releases[0])],
       ['Volumes', lines(volumes.map((volume) => link(filteredHref('volumes', volume), volume)))],
@@ -101,8 +100,7 @@ function summary(service) {
     taskSection(tasksOf(service)),
     connectionSection('service', service.ID),
     serviceCharts(service),
-    Boolean(pairs(service.Spec.Labels).length)
-      && section('Labels', h('p.labels', pairs(service.Spec.Labels).sort().map((label) => h('code', label)))),
+    labels.length > 0 && section('Labels', h('p.labels', labels.map((label) => h('code', label)))),
   ];
 }
 
@@ -115,19 +113,19 @@ function versionTable(service) {
   const versions = query(path`/cluster/services/${service.ID}/versions`, { on: ['service'] });
   /** @param {Api.ServiceVersion} version */
   const action = (version) => {
-    if (version.Present) return muted('present');
+    if (version.Present) return muted('current');
     if (version.Missing) return h('span.muted', { title: version.Missing.join(', ') }, 'incomplete');
     return may('write', 'service', service.Spec.Labels) && !isJob(service)
-      && actionButton('Return to it', () => rollBack(service, version.Number));
+      && actionButton('Roll back to it', () => rollBack(service, version.Number));
   };
   return loaded(versions, (rows) => table({
-    name: 'Versions', rows: [...rows].reverse(), key: ({ ID }) => ID, whenEmpty: 'No versions are kept.',
+    name: 'Versions', rows: [...rows].reverse(), key: ({ ID }) => ID, whenEmpty: 'No versions are stored.',
     columns: [
       { title: 'Version', width: 6, cell: (version) => version.Number },
       { title: 'Image', cell: (version) => imageOf(version.Spec) },
       { title: 'Reason', class: 'minor', cell: (version) => version.Reason },
       { title: 'By', width: 10, class: 'minor', cell: (version) => version.Author },
-      { title: 'Made', width: 8, class: 'minor', cell: (version) => time(version.CreatedAt) },
+      { title: 'Created', width: 8, class: 'minor', cell: (version) => time(version.CreatedAt) },
       { title: 'Action', width: 8, class: 'number', cell: action },
     ],
   }));

@@ -26,14 +26,14 @@ const managers = () => cluster.node.all().filter((node) => node.ManagerStatus).l
 const receiverButton = (present) => actionButton('Add a receiver', () => addReceiver(present));
 /** @param {Api.ProxySettings} present */
 const certificateButton = (present) =>
-  actionButton(present.AcceptTerms ? 'Change authority' : 'Set up Let’s Encrypt', () => configureCertificates(present));
+  actionButton(present.AcceptTerms ? 'Change CA' : 'Set up Let’s Encrypt', () => configureCertificates(present));
 
 export function setupView() {
-  if (!may('admin', 'cluster')) return [header('Set-up'), empty('This needs an administrator.')];
+  if (!may('admin', 'cluster')) return [header('Setup'), empty('This needs an administrator.')];
   return [
-    header('Set-up'),
+    header('Setup'),
     loaded(backups(), (listing) => toolSection('Backups', backupTools(listing), backupFacts(listing))),
-    loaded(receivers(), (rows) => toolSection('Receivers of alerts', receiverButton(rows), receiverTable(rows))),
+    loaded(receivers(), (rows) => toolSection('Alert receivers', receiverButton(rows), receiverTable(rows))),
     loaded(proxy(), ({ Settings }) => toolSection('Certificates', certificateButton(Settings), certificates(Settings))),
     toolSection('Registry logins', actionButton('Add a login', addLogin), h('p.muted',
       'A login belongs to one stack, whose Settings list it. Add it before you deploy a private image.')),
@@ -45,7 +45,8 @@ export function setupView() {
 
 /** @param {Api.Receiver[]} rows */
 const receiverTable = (rows) => table({
-  name: 'Receivers', rows, key: ({ Name }) => Name, whenEmpty: 'No receiver gets the alerts.',
+  name: 'Receivers', rows, key: ({ Name }) => Name,
+  whenEmpty: 'No receiver gets the alerts. A receiver is a notification channel, such as Slack or email.',
   columns: [
     { title: 'Name', cell: ({ Name }) => Name },
     { title: 'Type', width: 8, class: 'minor', cell: ({ Type }) => Type },
@@ -67,7 +68,9 @@ function certificates({ AcceptTerms, Directory, Email }) {
   if (!AcceptTerms) return empty('Public names get no trusted certificates.');
   const orders = orderProgress(Directory, routes(REFRESH_MS).value?.Routes);
   const authority = Directory === LETS_ENCRYPT ? 'Let’s Encrypt' : Directory;
-  return [facts([['Authority', authority], ['Mail address', Email], ['State', status(orders)]]), orders.view];
+  return [
+    facts([['Certificate authority', authority], ['Email address', Email], ['State', status(orders)]]), orders.view,
+  ];
 }
 
 /** What a cluster still lacks for production. */

@@ -6,7 +6,7 @@ import {
 import { actionButton } from '../actions/dialog.js';
 import { rollBackStack, rollbackTargets } from '../actions/stack.js';
 import { path } from '../cluster/client.js';
-import { isAsleep, releasesOf, releaseState, servicesOf, stackState } from '../cluster/objects.js';
+import { isAsleep, releasesOf, releaseState, servicesOf, stackState, tasksOf } from '../cluster/objects.js';
 import { query } from '../cluster/query.js';
 import { may } from '../cluster/rights.js';
 import { logPane } from '../logs/pane.js';
@@ -14,6 +14,7 @@ import { href } from '../ui/address.js';
 import { h } from '../ui/element.js';
 import { header, link, muted, notFound, preformatted, section, status, tabs, time } from '../ui/parts.js';
 import { table } from '../ui/table.js';
+import { archives } from './parts/archives.js';
 import { stackDataCharts } from './parts/charts.js';
 import { alertConcerns, concernList } from './parts/concerns.js';
 import { connectionSection } from './parts/connections.js';
@@ -23,6 +24,8 @@ import { filesPart } from './parts/place-files.js';
 import { serviceTable } from './parts/service-table.js';
 import { newerImages, recentReleases, stackFacts } from './parts/stack-home.js';
 import { settingsPart } from './parts/stack-settings.js';
+import { sourcePart } from './parts/stack-source.js';
+import { hasReports, taskSection } from './parts/task-table.js';
 import { deployLink } from './stacks.js';
 import { timelinePart } from './timeline.js';
 
@@ -42,20 +45,23 @@ export function stackView(stack, part) {
     }),
     tabs(href('stacks', stack), part === 'files' ? 'data' : part, [
       ['', 'Overview', 'o'], ['logs', 'Logs', 'l'], ['timeline', 'Timeline', 'h'], ['releases', 'Releases', 'v'],
-      ['data', 'Data', 'a'], mayChange && ['settings', 'Settings'],
+      ['data', 'Data', 'a'], mayChange && ['source', 'Source'], mayChange && ['settings', 'Settings'],
     ]),
     !part && [
       concernList(own), obstacle && h('p', muted(`This stack does not sleep: ${obstacle}.`)),
-      stackFacts(stack, mayChange), section('Services', serviceTable(services)), recentReleases(stack),
-      newerImages(stack, mayChange), connectionSection('stack', stack),
+      stackFacts(stack, mayChange), section('Services', serviceTable(services)),
+      services.filter(hasReports).map((service) => taskSection(tasksOf(service), `Tasks of ${service.Spec.Name}`)),
+      stackArchives(stack), recentReleases(stack), newerImages(stack, mayChange), connectionSection('stack', stack),
     ],
     part === 'logs' && logPane(services.map(({ ID }) => path`/services/${ID}`), { stack }),
     part === 'timeline' && timelinePart({ stack }),
     part === 'releases' && [lastFailure(stack), releaseTable(stack, mayRollBack)],
     part === 'data' && [
-      mayChange && dataActions(stack, mayRollBack), dataTable(stack), stackDataCharts(stack, services),
+      mayChange && dataActions(stack, mayRollBack), dataTable(stack), stackArchives(stack),
+      stackDataCharts(stack, services),
     ],
     part === 'files' && filesPart(stack),
+    part === 'source' && sourcePart(stack),
     part === 'settings' && [
       settingsPart(stack), h('div.toolbar', actionButton('Remove the stack', () => removeStack(stack))),
     ],
@@ -64,6 +70,7 @@ export function stackView(stack, part) {
 
 /** @param {string} stack @param {boolean} mayRollBack */
 function actions(stack, mayRollBack) {
+  const [newest] = releasesOf(stack);
   const stopped = servicesOf(stack).map(isStopped);
   /** @type {('Stop' | 'Start' | 'Restart')[]} */
   const verbs = stopped.includes(false) ? ['Restart', 'Stop'] : [];
@@ -71,7 +78,7 @@ function actions(stack, mayRollBack) {
   return [
     verbs.map((verb) => actionButton(verb, () => changeStack(stack, verb))),
     mayRollBack && actionButton('Roll back', () => rollBackStack(stack), { key: 'b' }),
-    releasesOf(stack)[0]?.Template ? actionButton('Upgrade', () => upgradeApplication(stack)) : deployLink(stack),
+    newest?.Template ? actionButton('Upgrade', () => upgradeApplication(stack)) : !newest?.Source && deployLink(stack),
   ];
 }
 
@@ -86,6 +93,12 @@ function dataActions(stack, mayRollBack) {
     mayRollBack && actionButton('Roll back with data', () => rollBackWithData(stack)));
 }
 
+/** @param {string} stack Each replica lists the archive of its service. */
+function stackArchives(stack) {
+  const all = dataPlaces(stack).value?.flatMap(({ Archive }) => Archive ?? []) ?? [];
+  return all.length > 0 && archives([...new Map(all.map((archive) => [archive.Service, archive])).values()]);
+}
+
 /**
  * Why the newest release has failed, or the one that it has rolled back.
  * @param {string} stack
@@ -94,7 +107,7 @@ function lastFailure(stack) {
   const [newest, former] = releasesOf(stack);
   const failed = newest?.Reason.startsWith('rollback') && !newest.Failure ? former : newest;
   return failed?.Failure && h('section.diagnosis.card.bad',
-    h('h2', `Why has release ${failed.Number} failed?`), preformatted(failed.Failure));
+    h('h2', `Why did release ${failed.Number} fail?`), preformatted(failed.Failure));
 }
 
 /** @param {string} stack @param {boolean} mayRollBack */
@@ -109,11 +122,11 @@ function releaseTable(stack, mayRollBack) {
       { title: 'State', width: 8, cell: (release) => status(releaseState(release)) },
       { title: 'Reason', class: 'wrap minor', cell: description },
       { title: 'By', width: 10, class: 'minor', cell: (release) => release.Author },
-      { title: 'Made', width: 8, cell: (release) => time(release.CreatedAt) },
+      { title: 'Created', width: 8, cell: (release) => time(release.CreatedAt) },
       mayRollBack && {
         title: 'Action', width: 8, class: 'number',
         cell: (release) => rollbackTargets(stack).includes(release)
-          && actionButton('Return to it', () => rollBackStack(stack, release.Number)),
+          && actionButton('Roll back to it', () => rollBackStack(stack, release.Number)),
       },
     ],
   });

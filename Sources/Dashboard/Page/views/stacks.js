@@ -42,7 +42,7 @@ export function stackTable() {
       { title: 'Services', width: 6, class: 'number', cell: (stack) => servicesOf(stack).length },
       { title: 'Release', class: 'minor', cell: (stack) => releaseText(releasesOf(stack)[0]) },
       { title: 'Address', class: 'minor', cell: (stack) => firstOf(addresses(servicesOf(stack))) },
-      { title: 'Processor', width: 7, class: 'number minor', sort: cpu, cell: (stack) => processor(cpu(stack)) },
+      { title: 'CPU', width: 7, class: 'number minor', sort: cpu, cell: (stack) => processor(cpu(stack)) },
       { title: 'Memory', width: 7, class: 'number minor', sort: memory, cell: (stack) => bytes(memory(stack)) },
     ],
   });

@@ -32,7 +32,7 @@ export function terminalView(task) {
   return [
     h('div.toolbar',
       h('span.spread', { role: 'status' }, status(shell.state)),
-      shell.state.tone === 'good' && h('span.muted', 'Ctrl+D ends the shell and frees the keyboard.'),
+      shell.state.tone === 'good' && h('span.muted', 'Ctrl+D exits the shell and releases the keyboard.'),
       ['idle', 'bad'].includes(shell.state.tone) && button('Open again', reopen)),
     h('div.terminal-box', shell.element),
   ];
@@ -85,7 +85,7 @@ class Shell {
         this.report('bad', 'the connection was lost');
         return;
       }
-      this.report('idle', 'the shell has ended');
+      this.report('idle', 'the shell has exited');
       if (this.element.contains(document.activeElement)) document.querySelector('main')?.focus();
     };
     const type = (/** @type {string} */ text) => socket.readyState === WebSocket.OPEN && socket.send(text);
@@ -110,7 +110,7 @@ class Shell {
     const columns = Math.floor(((this.element.clientWidth - scrollbarWidth) * terminal.cols) / row.clientWidth);
     const rows = Math.floor(this.element.clientHeight / row.clientHeight);
     terminal.resize(columns, rows);
-    // It fails only if the shell has ended, which the socket reports.
+    // It fails only if the shell has exited, which the socket reports.
     post(path`/exec/${execID}/resize?h=${rows}&w=${columns}`).catch(() => {});
   }
 }

@@ -15,7 +15,7 @@ const roles = (user) =>
 
 /** @param {Api.User} user */
 const userFacts = (user) => facts([
-  ['Name', user.Name], ['Role', roles(user)], ['Groups', user.Groups.join(', ')], ['Mail address', user.Email],
+  ['Name', user.Name], ['Role', roles(user)], ['Groups', user.Groups.join(', ')], ['Email address', user.Email],
   ['Login', user.Login], ['Last login', user.LastLoginAt && time(user.LastLoginAt)],
 ]);
 

@@ -49,7 +49,7 @@ function backupTable(volume, mayRestore) {
   return loaded(backups, (rows) => table({
     name: 'Backups', rows: [...rows].reverse(), key: ({ ID }) => ID, whenEmpty: 'This volume has no backups.',
     columns: [
-      { title: 'Made', cell: (backup) => time(backup.CreatedAt) },
+      { title: 'Created', cell: (backup) => time(backup.CreatedAt) },
       { title: 'On node', cell: (backup) => backup.Hostname },
       { title: 'Method', class: 'minor', cell: (backup) => backup.Method },
       { title: 'Size', class: 'number minor', cell: (backup) => bytes(backup.Volume.Size) },

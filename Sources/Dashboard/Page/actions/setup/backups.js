@@ -16,7 +16,7 @@ export const configureBackups = (present) => ({
   verb: 'Test and save',
   fields: [
     {
-      name: 'target', label: 'Target: s3:https://HOST/BUCKET, sftp:USER@HOST:/PATH, or a folder that all nodes share',
+      name: 'target', label: 'Target: s3:https://HOST/BUCKET, sftp:USER@HOST:/PATH, or a directory shared by all nodes',
       value: present?.Target?.URL, input: { required: true },
     },
     { name: 'keyID', label: 'Access key ID', when: isS3, isHalf: true },

@@ -19,10 +19,10 @@ export function configureCertificates(present) {
     title: 'Set up certificates',
     verb: 'Accept the terms and order',
     fields: [
-      { name: 'email', label: 'Mail address for the authority (optional)', value: present.Email },
+      { name: 'email', label: 'Email address for the CA (optional)', value: present.Email },
       {
-        name: 'authority', label: 'Authority', value: other && 'other',
-        options: [['', 'Let’s Encrypt'], ['other', 'Another ACME authority']],
+        name: 'authority', label: 'Certificate authority (CA)', value: other && 'other',
+        options: [['', 'Let’s Encrypt'], ['other', 'Another ACME CA']],
       },
       { name: 'directory', label: 'URL of its directory', value: other, when: isOther },
       { name: 'root', label: 'Root certificate of that URL (optional)', when: isOther, input: TEXT_FILE },

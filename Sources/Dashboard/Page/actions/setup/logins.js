@@ -61,6 +61,6 @@ export const removeLogin = (stack, registry) => ({
   verb: 'Remove',
   isDestructive: true,
   command: () => clusterctl('stack', 'configure', stack, '--login-rm', registry),
-  plan: simplePlan('Services that have the login keep it. To end its use, revoke it at the registry.',
+  plan: simplePlan('Services that have the login keep it. To disable it, revoke it at the registry.',
     () => store(stack, registry), 'the login is removed'),
 });

@@ -26,7 +26,7 @@ const sendTest = (name) => post(path`/cluster/alerts/receivers/${name}/test`);
 
 /** @param {Api.Receiver[]} present @returns {Action} */
 export const addReceiver = (present) => ({
-  title: 'Add a receiver of alerts',
+  title: 'Add an alert receiver',
   verb: 'Add and test',
   fields: [
     { name: 'name', label: 'Name', isHalf: true, input: { placeholder: 'ops', required: true } },
@@ -34,12 +34,12 @@ export const addReceiver = (present) => ({
     ...Object.entries(URLS).map(([type, placeholder]) =>
       ({ name: 'url', label: 'URL', when: isOf(type), input: { placeholder, required: true, spellcheck: 'false' } })),
     { name: 'from', label: 'Sender', when: isOf('mail'), isHalf: true },
-    { name: 'to', label: 'Recipients, with commas', when: isOf('mail'), isHalf: true },
-    { name: 'chat', label: 'ID of the chat', when: isOf('telegram') },
+    { name: 'to', label: 'Recipients, comma-separated', when: isOf('mail'), isHalf: true },
+    { name: 'chat', label: 'Chat ID', when: isOf('telegram') },
     { name: 'user', label: 'User (optional)', when: hasLogin, isHalf: true },
     { name: 'password', label: 'Password or token (optional)', when: hasLogin, isHalf: true, input: PASSWORD },
     {
-      name: 'severity', label: 'It gets', when: ({ type }) => type !== 'ping',
+      name: 'severity', label: 'Alerts to send', when: ({ type }) => type !== 'ping',
       options: [['', 'All alerts'], ['critical', 'Only critical alerts']],
     },
   ],

@@ -13,7 +13,7 @@ export const archives = (rows) => rows && section('Archives',
       { title: 'Service', width: 9, cell: ({ Service }) => Service },
       {
         title: 'State', width: 8,
-        cell: ({ State }) => status({ tone: State === 'ok' ? 'good' : 'warning', text: State }),
+        cell: ({ State }) => status(State === 'ok' ? { tone: 'good', text: 'OK' } : { tone: 'warning', text: State }),
       },
       { title: 'Target', class: 'minor wrap', cell: ({ Target }) => Target },
       { title: 'From', width: 8, class: 'minor', cell: ({ Since }) => time(Since) },

@@ -83,7 +83,7 @@ export function capacityLegend(hasLoss) {
   /** @param {string} kind @param {string} label */
   const entry = (kind, label) => h('li', h('span', { class: kind }), label);
   return h('ul.capacity-legend',
-    entry('size', 'Size'), entry('block', 'Need of a task'), entry('block data', 'Task with data'),
+    entry('size', 'Size'), entry('block', 'Required by a task'), entry('block data', 'Task with data'),
     entry('block others', 'Other programs'), entry('used', 'Used by tasks'), entry('reserved', 'Reserved'),
     hasLoss && [entry('block leaving', 'Stops here'), entry('block arriving', 'Moves here')]);
 }

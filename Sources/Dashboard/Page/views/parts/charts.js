@@ -1,4 +1,4 @@
-// The history of the figures of a node, a service, a route and places of data, with releases marked.
+// The history of the metrics of a node, a service, a route and places of data, with releases marked.
 
 import { usageHistory } from '../../cluster/lists.js';
 import { releasesOf, stackOf } from '../../cluster/objects.js';
@@ -24,7 +24,7 @@ const RATE = {
 };
 /** @type {{title: string, figures: Partial<Record<Api.Figure, string>>, unit: Unit, logs?: LogFilters}[]} */
 const CHARTS = [
-  { title: 'Processor', figures: { NanoCPUs: '' }, unit: { format: processor, least: 1e7 } },
+  { title: 'CPU', figures: { NanoCPUs: '' }, unit: { format: processor, least: 1e7 } },
   { title: 'Memory', figures: { MemoryBytes: '' }, unit: SIZE },
   { title: 'Network', figures: { ReceivedBytes: 'in', SentBytes: 'out' }, unit: TRAFFIC },
   { title: 'Requests', figures: { Requests: '' }, unit: RATE, logs: { of: 'routes' } },
@@ -136,7 +136,7 @@ function historySection(groups) {
   return h('section', { key: 'History' },
     h('div.heading', h('h2', 'History'),
       select({ 'aria-label': 'Time span', value: parameter('hours') }, SPANS, setHours)),
-    missing > 0 && warnings([`the figures of ${count(missing, 'node')} are missing.`]),
+    missing > 0 && warnings([`the metrics of ${count(missing, 'node')} are missing.`]),
     charts.length ? h('div.charts', charts)
-      : loaded(groups[0].history, () => empty('There are no figures for this time. Nodes measure once a minute.')));
+      : loaded(groups[0].history, () => empty('No metrics for this time. Nodes collect them once per minute.')));
 }

@@ -1,7 +1,7 @@
 // What needs a person: the cluster's alerts, and services that are not ready.
 
 import { alerts } from '../../cluster/lists.js';
-import { isJob, rank, serviceState, troubledTasks } from '../../cluster/objects.js';
+import { isJob, rank, serviceState, startingTask, troubledTasks } from '../../cluster/objects.js';
 import { cluster } from '../../cluster/state.js';
 import { filteredHref, href } from '../../ui/address.js';
 import { h } from '../../ui/element.js';
@@ -52,7 +52,8 @@ function ofService(service) {
   if (tone === 'good' || tone === 'idle' || (isJob(service) && tone === 'busy')) return [];
   const { Spec, ServiceStatus, UpdateStatus, JobRuns } = service;
   const reason = (UpdateStatus?.State.endsWith('paused') && UpdateStatus.Message) || JobRuns?.[0]?.Message
-    || troubledTasks(service)[0]?.Err || `${ServiceStatus.RunningTasks} of ${ServiceStatus.DesiredTasks} tasks run`;
+    || troubledTasks(service)[0]?.Err || startingTask(service)?.Reason
+    || `${ServiceStatus.RunningTasks} of ${ServiceStatus.DesiredTasks} tasks are running`;
   const address = href('services', Spec.Name);
   return [{ key: service.ID, tone, kind: text, name: Spec.Name, address, reason, service }];
 }

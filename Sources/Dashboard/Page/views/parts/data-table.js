@@ -26,7 +26,10 @@ export function dataTable(stack) {
     columns: [
       { title: 'Service', width: 9, cell: ({ Service }) => Service },
       { title: 'Path', class: 'wrap', cell: pathCell },
-      { title: 'Kind', class: 'minor wrap', cell: (place) => [`${place.Kind} `, source(place)] },
+      {
+        title: 'Kind', class: 'minor wrap',
+        cell: (place) => [`${place.Kind.replace('folder', 'directory')} `, source(place)],
+      },
       { title: 'Node', width: 7, cell: ({ Node }) => Node },
       { title: 'Size', width: 6, class: 'number minor', cell: ({ Size }) => bytes(Size) },
       { title: 'Copies', width: 7, class: 'minor', cell: ({ Copies }) => Copies.join(', ') },
@@ -44,9 +47,9 @@ function source({ Kind, Source, Node }) {
 
 /** @param {Api.DataPlace} place */
 function lastBackup({ NotSaved, LastBackup, Archive }) {
-  if (Archive && NotSaved) return status({ tone: 'warning', text: `not saved: ${NotSaved}` });
+  if (Archive && NotSaved) return status({ tone: 'warning', text: `not backed up: ${NotSaved}` });
   if (Archive) return [time(LastBackup), muted(`, archived to ${Archive.Target}`)];
-  if (NotSaved) return muted(`not saved: ${NotSaved}`);
+  if (NotSaved) return muted(`not backed up: ${NotSaved}`);
   return LastBackup ? time(LastBackup) : muted('never');
 }
 
@@ -54,5 +57,5 @@ function lastBackup({ NotSaved, LastBackup, Archive }) {
 export function lastDrill({ LastDrill, DrillResult = '' }) {
   if (!LastDrill) return muted('never');
   const tone = DrillResult === 'failed' ? 'bad' : DrillResult === 'ok' ? 'good' : 'warning';
-  return [status({ tone, text: DrillResult }), ' ', time(LastDrill)];
+  return [status({ tone, text: DrillResult.replace(/^ok$/, 'OK') }), ' ', time(LastDrill)];
 }

@@ -1,7 +1,9 @@
 // Why is it not running? Everything that the cluster knows about a task's trouble, in one place.
 
 import { path } from '../../cluster/client.js';
-import { hasEnded, isJob, serviceState, taskName, taskState, troubledTasks } from '../../cluster/objects.js';
+import {
+  hasEnded, isJob, serviceState, startingTask, taskName, taskState, troubledTasks,
+} from '../../cluster/objects.js';
 import { query } from '../../cluster/query.js';
 import { cluster } from '../../cluster/state.js';
 import { coloured } from '../../logs/ansi.js';
@@ -14,8 +16,8 @@ import { nodeLink } from './task-table.js';
 
 /** @type {Record<number, string>} */
 const EXIT_CODES = {
-  0: 'the command ended by itself', 126: 'the command cannot be executed', 127: 'the command was not found',
-  137: 'killed by SIGKILL', 139: 'segmentation fault', 143: 'ended by SIGTERM',
+  0: 'the command exited normally', 126: 'the command cannot be executed', 127: 'the command was not found',
+  137: 'killed by SIGKILL', 139: 'segmentation fault', 143: 'stopped by SIGTERM',
 };
 
 /** @param {number} code */
@@ -35,12 +37,12 @@ export function serviceDiagnosis(service) {
   const run = service.JobRuns?.find(({ State }) => State !== 'skipped');
   const notes = [update?.State.endsWith('paused') && update.Message, ...(service.ServiceStatus.VolumeWaits ?? [])];
   const troubled = troubledTasks(service).filter((task) => !isJob(service) || !hasEnded(task));
-  const task = cluster.task.get(run?.State === 'failed' ? run.TaskID : troubled[0]?.ID);
+  const task = cluster.task.get(run?.State === 'failed' ? run.TaskID : (troubled[0] ?? startingTask(service))?.ID);
   if (!task && !notes.some(Boolean)) return null;
   return panel(update?.AwaitsPromotion ? 'Waiting for you' : 'Why is it not running?', tone,
     notes.map((note) => note && note !== task?.Err && h('p', capitalized(note))),
     task && findings(task),
-    troubled.length > 1 && h('p.muted', `${count(troubled.length, 'replica')} are in trouble. This is the first.`));
+    troubled.length > 1 && h('p.muted', `${count(troubled.length, 'replica')} have a problem. This is the first.`));
 }
 
 /**
@@ -48,7 +50,8 @@ export function serviceDiagnosis(service) {
  * @param {Api.Task} task
  */
 export function taskDiagnosis(task) {
-  return Boolean(task.Err || task.Unhealthy) && panel('Why is it not running?', taskState(task).tone, findings(task));
+  return Boolean(task.Err || task.Unhealthy || task.Reason)
+    && panel('Why is it not running?', taskState(task).tone, findings(task));
 }
 
 /** @param {string} title @param {Tone} tone @param {Children} content */
@@ -59,14 +62,15 @@ function findings(task) {
   const status = taskDetail(task.ID).value?.Status;
   const hasRun = task.State !== 'rejected' && (hasEnded(task) || task.Unhealthy);
   return [
-    h('p.reason', task.Err ?? (task.Unhealthy ? 'The health check fails' : 'The command ended, and is started again')),
+    h('p.reason',
+      task.Err ?? (task.Unhealthy ? 'The health check fails' : task.Reason ?? 'It exited, and is restarted')),
     h('p.muted',
       link(href('tasks', task.ID), taskName(task)), task.NodeID && [' on ', nodeLink(task.NodeID)],
       ', ', time(task.Since),
       hasEnded(task) && hasRun && task.ExitCode !== undefined && `. ${exitText(task.ExitCode)}`),
-    status?.FailedCheck && [h('h3', 'Health check'), preformatted(status.FailedCheck)],
+    status?.FailedCheck && (task.Err || task.Unhealthy) && [h('h3', 'Health check'), preformatted(status.FailedCheck)],
     hasRun && [h('h3', 'Last lines of its log'), loaded(lastLines(task.ID), (lines) => (lines.length
-      ? preformatted(lines.map(({ text }) => [coloured(text), '\n'])) : h('p.muted', 'It wrote nothing.')))],
+      ? preformatted(lines.map(({ text }) => [coloured(text), '\n'])) : h('p.muted', 'Its log is empty.')))],
     task.State === 'failed' && h('p', link(href('tasks', task.ID, 'failure'), 'Its memory, and what changed before')),
     task.State === 'pending' && placement(task),
   ];

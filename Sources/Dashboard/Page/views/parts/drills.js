@@ -14,9 +14,9 @@ export function drills(isWeekly) {
   if (!value) return undefined;
   const all = value.filter(({ KeptAs, Result }) => !KeptAs && Result !== 'cancelled');
   const last = new Map(all.filter(({ Result }) => Result).map((drill) => [drill.Stack, drill]));
-  return section('Drills',
+  return section('Drills (restore tests)',
     isWeekly === undefined && [
-      h('p', 'Drills are not set up. They test the backup of each stack every week.'),
+      h('p', 'Drills are not set up. A drill is a weekly restore test of a stack’s backup.'),
       command('clusterctl backup configure --drills weekly'),
     ],
     table({
@@ -25,7 +25,7 @@ export function drills(isWeekly) {
       columns: [
         { title: 'Stack', width: 9, cell: (drill) => drill.Stack },
         { title: 'Result', width: 9, cell: (drill) => status(drillState(drill)) },
-        { title: 'When', width: 8, cell: (drill) => time(drill.Time) },
+        { title: 'Time', width: 8, cell: (drill) => time(drill.Time) },
         { title: 'Backup', width: 9, class: 'minor', cell: ({ BackupID }) => h('code', BackupID ?? '') },
         {
           title: 'Restore', width: 7, class: 'number',

@@ -42,7 +42,7 @@ export function filesHref(stack, { Service, Node = '', Path }, folder = Path) {
 /** @param {string} stack */
 export function filesPart(stack) {
   const place = /** @type {Api.DataPlace} */ ({ Service: parameter('service'), Node: parameter('node'),
-    Path: parameter('place') });
+    Path: parameter('path') });
   const [task, folder] = [taskOf(place.Service, place.Node), parameter('path')];
   if (!task) return empty('No task that you may open runs with this data.');
   const container = async () => (await get(path`/tasks/${task.ID}`)).Status.ContainerStatus?.ContainerID ?? '';
@@ -66,7 +66,7 @@ export function filesPart(stack) {
         h('span.muted', { role: 'status' }, transfer.text)),
     entries.value?.length === MOST_ENTRIES && notice('warning', 'Only the first 5,000 entries are listed.'),
     loaded(entries, (rows) => table({
-      name: 'Files', rows, key: ({ name }) => name, whenEmpty: 'This folder is empty.',
+      name: 'Files', rows, key: ({ name }) => name, whenEmpty: 'This directory is empty.',
       columns: [
         {
           title: 'Name', sort: ({ name }) => name,
@@ -118,5 +118,5 @@ async function onlyFile(archive) {
     largeSize = /^\d+ size=(\d+)$/m.exec(await archive.slice(start, start + size).text())?.[1];
     start += TAR_BLOCK * (1 + Math.ceil(size / TAR_BLOCK));
   }
-  throw new Error('It is no regular file any more.');
+  throw new Error('It is no longer a regular file.');
 }

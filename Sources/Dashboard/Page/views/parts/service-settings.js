@@ -1,9 +1,16 @@
 // The settings of a service, in the words and units of a Compose file.
 
+import { actionButton } from '../../actions/dialog.js';
+import { editService } from '../../actions/service-form.js';
+import { path } from '../../cluster/client.js';
+import { query } from '../../cluster/query.js';
+import { may } from '../../cluster/rights.js';
+import { settingsOf, variablesOf } from '../../cluster/settings.js';
 import { h } from '../../ui/element.js';
 import { bytes, duration } from '../../ui/format.js';
-import { lines } from '../../ui/parts.js';
-import { composeKey } from '../../ui/words.js';
+import { facts, lines, muted, section, toolSection } from '../../ui/parts.js';
+import { table } from '../../ui/table.js';
+import { composeKey, isInternalLabel } from '../../ui/words.js';
 
 const DURATIONS = /(Delay|Interval|Monitor|Period|Timeout|Window)$/;
 const HIDDEN = new Set(['Name', 'ForceUpdate', 'Runtime']);
@@ -17,15 +24,49 @@ const ENTRIES = {
   Ulimits: ({ Name, Soft, Hard }) => `${Name}=${Soft}:${Hard}`,
 };
 
-/** @param {Api.ServiceSpec} spec @param {(id: string) => string} networkName */
-export function serviceSettings(spec, networkName) {
+/** @param {Api.Service} service */
+export function serviceSettings(service) {
+  const { Spec } = service;
+  const hasCheck = Spec.TaskTemplate.ContainerSpec.Healthcheck;
+  const settings = settingsOf(Spec).filter(({ key, read }) =>
+    read(Spec) || !key.startsWith('healthcheck.') || (key === 'healthcheck.test' && !hasCheck));
+  return [
+    toolSection('Resources, host names and health check',
+      may('write', 'service', Spec.Labels) && actionButton('Edit', () => editService(service), { isPrimary: true }),
+      facts(settings.map(({ label, read }) => [label, read(Spec) || muted('Not set')]))),
+    section('Environment variables', variableTable(Spec)),
+    h('details', h('summary.more', 'All settings'), allSettings(Spec)),
+  ];
+}
+
+/** @param {Api.ServiceSpec} spec */
+function variableTable(spec) {
+  const secrets = spec.TaskTemplate.ContainerSpec.Secrets?.flatMap(({ File }) => File?.Env || []) ?? [];
+  const rows = [
+    ...variablesOf(spec).map(([name, value]) => ({ name, value: h('code', value) })),
+    ...secrets.map((name) => ({ name, value: muted('(secret)') })),
+  ];
+  return table({
+    name: 'Environment variables', rows, key: ({ name }) => name, whenEmpty: 'None, besides those of its image.',
+    columns: [
+      { title: 'Name', width: 20, class: 'wrap', cell: ({ name }) => name },
+      { title: 'Value', class: 'wrap', cell: ({ value }) => value },
+    ],
+  });
+}
+
+/** @param {string} id */
+const networkName = (id) => query(path`/networks/${id}`, { everyMs: Infinity }).value?.Name ?? id;
+
+/** @param {Api.ServiceSpec} spec */
+function allSettings(spec) {
   /** @param {any} value @param {string[]} keys @returns {[string, Child][]} */
   function rows(value, keys) {
-    const [path, last] = [keys.filter((key) => key !== 'TaskTemplate').join('.'), keys[keys.length - 1]];
-    if (HIDDEN.has(path) || value === null) return [];
+    const [field, last] = [keys.filter((key) => key !== 'TaskTemplate').join('.'), keys[keys.length - 1]];
+    if (HIDDEN.has(field) || value === null || isInternalLabel(last)) return [];
     if (value.constructor === Object) return Object.keys(value).flatMap((key) => rows(value[key], [...keys, key]));
     const entry = last === 'Networks' ? (/** @type {any} */ { Target }) => networkName(Target) : ENTRIES[last] ?? plain;
-    return [[composeKey(path), Array.isArray(value) ? lines(value.map(entry)) : single(value, last)]];
+    return [[composeKey(field), Array.isArray(value) ? lines(value.map(entry)) : single(value, last)]];
   }
   return h('dl.differences.settings.card', rows(spec, []).sort(([a], [b]) => a.localeCompare(b))
     .map(([key, value]) => h('div', h('dt', key), h('dd', value))));

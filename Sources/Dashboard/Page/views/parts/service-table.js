@@ -83,7 +83,7 @@ export function serviceTable(services) {
       },
       { title: 'Image', class: 'minor', cell: ({ Spec }) => h('span.muted', { title: imageOf(Spec) }, imageOf(Spec)) },
       { title: 'Address', class: 'minor', cell: (service) => firstOf(addresses([service])) },
-      figureColumn('Processor', 'NanoCPUs', processor),
+      figureColumn('CPU', 'NanoCPUs', processor),
       figureColumn('Memory', 'MemoryBytes', bytes),
     ],
   });

@@ -55,8 +55,8 @@ function dataFacts(stack) {
   const drilled = places.find(({ DrillResult }) => DrillResult === 'failed')
     ?? places.find(({ DrillResult }) => DrillResult !== 'ok') ?? places[0];
   return [
-    ['Data', link(href('stacks', stack, 'data'), `${size} in ${count(places.length, 'place')}`)],
-    ['Last backup', unsaved ? status({ tone: 'warning', text: `none for ${count(unsaved, 'place')}` }) : time(oldest)],
+    ['Data', link(href('stacks', stack, 'data'), `${size} in ${count(places.length, 'path')}`)],
+    ['Last backup', unsaved ? status({ tone: 'warning', text: `none for ${count(unsaved, 'path')}` }) : time(oldest)],
     ['Last drill', lastDrill(drilled)],
   ];
 }
@@ -86,15 +86,15 @@ export function newerImages(stack, mayChange) {
   if (!all) return undefined;
   const rows = servicesOf(stack).flatMap((service) => all.filter(({ ID }) => ID === service.ID).map((row) =>
     h('li', { key: row.ID }, link(href('services', service.Spec.Name), service.Spec.Name),
-      muted([imageOf(service.Spec), ', asked ', time(row.LookedAt), row.Obstacle
+      muted([imageOf(service.Spec), ', checked ', time(row.LookedAt), row.Obstacle
         && `. No automatic update: ${row.Obstacle}`]),
       status(imageState(row)))));
   const none = look.hasEnded ? 'No image of this stack comes from a registry.'
-    : 'No registry was asked about these images yet.';
+    : 'These images were not checked for updates yet.';
   return h('section', { key: 'Newer images' },
     h('div.heading', h('h2', 'Newer images'), mayChange && h('div.tools',
-      all.some(({ Digest }) => Digest) && actionButton('Take the newer builds', () => upgradeImages(stack)),
-      look.isBusy ? muted('Asking…') : button('Look now', lookNow))),
+      all.some(({ Digest }) => Digest) && actionButton('Update images', () => upgradeImages(stack)),
+      look.isBusy ? muted('Checking…') : button('Check now', lookNow))),
     look.problem && notice('bad', look.problem),
     rows.length ? h('ul.rows.images.card', rows) : h('p.muted', none));
 }

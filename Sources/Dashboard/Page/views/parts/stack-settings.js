@@ -1,18 +1,21 @@
-// The domains, the variables, the override and the registry logins of a stack.
+// The services, domains, variables and registry logins of a stack.
 
 import {
   applyVariables, changeDomain, pendingText, setVariables, unsetVariable,
 } from '../../actions/stack-settings.js';
 import { actionButton } from '../../actions/dialog.js';
-import { editOverride, unsetCommandValue } from '../../actions/override.js';
+import { editService } from '../../actions/service-form.js';
 import { addLogin, mayTestLogins, removeLogin, testLogin } from '../../actions/setup/logins.js';
 import { path } from '../../cluster/client.js';
 import { routes } from '../../cluster/lists.js';
 import { servicesOf } from '../../cluster/objects.js';
 import { query } from '../../cluster/query.js';
+import { settingsOf } from '../../cluster/settings.js';
+import { href } from '../../ui/address.js';
 import { redraw, retain } from '../../ui/draw.js';
 import { h } from '../../ui/element.js';
-import { button, loaded, notice, preformatted, section, toolSection } from '../../ui/parts.js';
+import { UNKNOWN } from '../../ui/format.js';
+import { button, link, loaded, notice, section, toolSection } from '../../ui/parts.js';
 import { table } from '../../ui/table.js';
 import { routeLink } from './service-table.js';
 
@@ -22,35 +25,40 @@ export const stackSettings = (stack) =>
 
 /** @param {string} stack */
 export const settingsPart = (stack) => loaded(stackSettings(stack), (settings) => {
-  const { Stack: { Variables, Logins }, OverrideFile, CommandValues = [] } = settings;
+  const { Stack: { Variables, Logins } } = settings;
   const pending = pendingText(settings);
   return [
+    section('Services', serviceTable(stack)),
     section('Domains', domainTable(stack, Variables)),
     toolSection('Variables', actionButton('Add, or paste a .env file', () => setVariables(stack, Variables)),
       pending && notice('warning', pending, ' ', actionButton('Apply', () => applyVariables(stack))),
       variableTable(stack, settings)),
-    OverrideFile !== undefined
-      && toolSection('Override', actionButton('Edit the override', () => editOverride(stack, OverrideFile)),
-        OverrideFile ? preformatted(OverrideFile)
-          : h('p.muted', 'An override adds settings, volumes or services. Deployments and upgrades keep it.')),
-    CommandValues.length > 0 && section('Values from commands and the dashboard', commandTable(stack, CommandValues)),
     toolSection('Registry logins', actionButton('Add a login', () => addLogin(stack)), loginTable(stack, Logins)),
   ];
 });
 
-/** @param {string} stack @param {Api.CommandValue[]} rows */
-const commandTable = (stack, rows) => table({
-  name: 'Values', rows, key: ({ Service, Path }) => [Service, ...Path].join(' '), whenEmpty: 'None.',
-  columns: [
-    { title: 'Service', width: 11, cell: ({ Service }) => Service },
-    { title: 'Setting', class: 'wrap', cell: ({ Path }) => Path.join('.') },
-    { title: 'Value', class: 'wrap', cell: ({ Value }) => h('code', Value) },
-    {
-      title: 'Action', width: 7, class: 'number',
-      cell: (value) => actionButton('Unset', () => unsetCommandValue(stack, value)),
-    },
-  ],
-});
+/** @param {string} stack */
+function serviceTable(stack) {
+  /** @param {string} title @param {string} key */
+  const column = (title, key) => ({
+    title, class: 'minor', cell: (/** @type {Api.Service} */ { Spec }) =>
+      settingsOf(Spec).find((setting) => setting.key === key)?.read(Spec) || UNKNOWN,
+  });
+  return table({
+    name: 'Services', rows: servicesOf(stack), key: ({ ID }) => ID, whenEmpty: 'This stack has no services.',
+    columns: [
+      { title: 'Service', cell: ({ Spec }) => link(href('services', Spec.Name, 'settings'), Spec.Name) },
+      { ...column('Replicas', 'deploy.replicas'), width: 6 },
+      { ...column('Memory limit', 'deploy.resources.limits.memory'), width: 8 },
+      { ...column('CPU limit', 'deploy.resources.limits.cpus'), width: 7 },
+      column('Health check', 'healthcheck.test'),
+      {
+        title: 'Action', width: 7, class: 'number',
+        cell: (service) => actionButton('Edit', () => editService(service)),
+      },
+    ],
+  });
+}
 
 /** @param {string} stack @param {Labels} logins */
 const loginTable = (stack, logins = {}) => table({
@@ -74,7 +82,7 @@ function domainTable(stack, variables) {
       ({ service, route, host: /^https?:\/\/([^/:]+\.[^/:]+)/.exec(route.URL)?.[1] })));
   return table({
     name: 'Domains', rows, key: ({ route }) => route.Route,
-    whenEmpty: 'This stack has no routes. The label martlet.route gives a service a host name with HTTPS.',
+    whenEmpty: 'This stack has no routes. Edit a service to give it a host name with HTTPS.',
     columns: [
       { title: 'Service', width: 11, class: 'minor', cell: ({ service }) => service.Spec.Name },
       { title: 'Address', class: 'wrap', cell: ({ route }) => routeLink(route) },

@@ -18,12 +18,15 @@ export const nodeLink = (id) => (id && cluster.node.get(id) ? link(href('nodes',
 const taskLink = (task) =>
   link(hasFailed(task) ? href('tasks', task.ID, 'failure') : href('tasks', task.ID), taskName(task));
 
+/** @param {Api.Service | undefined} service Whether its tasks report their state, such as a role and a lag. */
+export const hasReports = (service) => Boolean(service?.Spec.Labels?.['martlet.report']);
+
 /**
  * A column for the reports of tasks, if one of their services has a report command.
  * @param {Api.Task[]} tasks
  */
 function reportColumns(tasks) {
-  if (!tasks.some(({ ServiceID }) => cluster.service.get(ServiceID)?.Spec.Labels?.['martlet.report'])) return [];
+  if (!tasks.some(({ ServiceID }) => hasReports(cluster.service.get(ServiceID)))) return [];
   /** @type {Query<Api.TaskReport[]>} */
   const { value = [], error } = query('/cluster/reports', { on: ['task'] });
   const reports = new Map(value.map((report) => [report.ID, report]));
@@ -44,15 +47,15 @@ function reportColumns(tasks) {
  * The tasks that run or are about to, and on request those that have ended.
  * @param {Api.Task[]} tasks
  */
-export function taskSection(tasks) {
+export function taskSection(tasks, title = 'Tasks') {
   const live = tasks.filter(isLive);
   const showsAll = parameter('tasks') === 'all';
   const toggle = () => setParameters({ tasks: showsAll ? '' : 'all' });
-  return h('section', { key: 'Tasks' },
-    h('div.heading', h('h2', 'Tasks'), live.length < tasks.length
-      && button(showsAll ? 'Hide ended tasks' : `Show ${tasks.length - live.length} ended`, toggle, { key: 'e' })),
+  return h('section', { key: title },
+    h('div.heading', h('h2', title), live.length < tasks.length
+      && button(showsAll ? 'Hide stopped tasks' : `Show ${tasks.length - live.length} stopped`, toggle, { key: 'e' })),
     !cluster.hasTasks ? loading() : table({
-      name: 'Tasks', rows: showsAll ? tasks : live, key: ({ ID }) => ID, whenEmpty: 'No task runs.',
+      name: title, rows: showsAll ? tasks : live, key: ({ ID }) => ID, whenEmpty: 'No tasks are running.',
       columns: [
         { title: 'Task', width: 14, sort: taskName, cell: taskLink },
         {
@@ -65,7 +68,7 @@ export function taskSection(tasks) {
           cell: ({ Since }) => time(Since),
         },
         ...reportColumns(live),
-        { title: 'Reason', class: 'minor wrap', cell: (task) => task.Err },
+        { title: 'Reason', class: 'minor wrap', cell: (task) => task.Err ?? task.Reason },
       ],
     }));
 }
