@@ -128,7 +128,7 @@ declare namespace Api {
 
   interface Release extends Stored {
     Stack: string; Number: number; Origin: number; Author?: string; Reason: string; Labels?: Labels;
-    State: 'applying' | 'settling' | 'done' | 'failed' | 'replaced'; Incomplete?: number;
+    State: 'applying' | 'settling' | 'done' | 'failed' | 'replaced'; Incomplete?: number; Checkout?: string;
     Source?: { Commit: string; Branch?: string }; Failure?: string; Successor?: number; Template?: string;
   }
   interface Variable { Value: string; Secret: boolean }

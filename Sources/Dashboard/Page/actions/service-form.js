@@ -9,8 +9,6 @@ import { planChange } from './service.js';
 
 /** @typedef {{setting: import('../cluster/settings.js').Setting, text: string}} Change */
 
-const WHOLE_ROW = /^(healthcheck\.test|deploy\.labels\.)/;
-
 /** @param {Api.Service} service @returns {import('./dialog.js').Action} */
 export function editService(service) {
   const { Spec } = service;
@@ -20,7 +18,7 @@ export function editService(service) {
     isWide: true,
     fields: [
       ...settingsOf(Spec).map(({ key, label, example, read }) => ({
-        name: key, label, value: read(Spec), isHalf: !WHOLE_ROW.test(key),
+        name: key, label, value: read(Spec), isHalf: key !== 'healthcheck.test',
         input: { placeholder: `e.g. ${example}`, spellcheck: 'false' },
       })),
       {

@@ -81,13 +81,16 @@ const healthAmount = (name, label, example, field, units = DURATIONS) =>
   amount({ key: `healthcheck.${name}`, label, example }, `--health-${name.replace('_', '-')}`, units,
     `TaskTemplate.ContainerSpec.Healthcheck.${field}`);
 
+/** @param {string} word Double quotes are easier to read where it has single ones. */
+const shellWord = (word) => (word.includes('\'') && !/["$`\\]/.test(word) ? `"${word}"` : quoted(word));
+
 /** @type {Setting[]} */
 const HEALTH_CHECK = [
   {
     key: 'healthcheck.test', label: 'Health check command', example: 'curl -f http://localhost:8000/health',
     read(spec) {
       const [kind, ...words] = spec.TaskTemplate.ContainerSpec.Healthcheck?.Test ?? [];
-      return (kind === 'CMD' ? words.map(quoted) : words).join(' ');
+      return (kind === 'CMD' ? words.map(shellWord) : words).join(' ');
     },
     write({ TaskTemplate: { ContainerSpec } }, text) {
       ContainerSpec.Healthcheck = { ...ContainerSpec.Healthcheck, Test: text ? ['CMD-SHELL', text] : undefined };
@@ -131,7 +134,7 @@ export function settingsOf(spec) {
   const named = Object.keys(spec.Labels ?? {}).filter((name) => /^martlet\.routes\.[^.]+$/.test(name)).sort();
   const routes = (named.length && !spec.Labels?.['martlet.route'] ? named : ['martlet.route', ...named]).map(route);
   const isJob = spec.Mode?.ReplicatedJob ?? spec.Mode?.GlobalJob;
-  return [...(spec.Mode?.Replicated ? [REPLICAS] : []), ...LIMITS, ...(isJob ? [] : [...routes, ...HEALTH_CHECK])];
+  return isJob ? LIMITS : [...(spec.Mode?.Replicated ? [REPLICAS] : []), ...routes, ...LIMITS, ...HEALTH_CHECK];
 }
 
 /**

@@ -7,7 +7,8 @@ import { query } from './query.js';
 
 /**
  * @typedef {object} SourceFile
- * @property {string} name As plans name it.
+ * @property {string} name
+ * @property {string} [nameInPlans]
  * @property {string} text
  * @property {string} [path] For `Replaces` in a plan. Absent if the file cannot be edited.
  */
@@ -17,6 +18,9 @@ import { query } from './query.js';
  * @property {SourceFile[]} files The main file first.
  * @property {string} [variables] The assignments that a text was deployed with, besides the stack's variables.
  */
+
+/** The project directory of a pasted text (ComposeText.swift). */
+const TEXT_FOLDER = '/project';
 
 /** @param {string} stack @returns {Query<Source>} Not polled, because each read is audited. */
 export function stackSource(stack) {
@@ -34,12 +38,11 @@ function ignoreMissing(error) {
 
 /** @param {string} stack @param {string} route That of the release. @returns {Promise<Source>} */
 async function loadSource(stack, route) {
-  /** @type {[Api.StackSource | undefined, string | undefined, Api.StackSettings]} */
-  const [source, text, { Stack: { Variables } }] = await Promise.all([
-    get(`${route}/source`).catch(ignoreMissing),
-    send('GET', `${route}/compose`).then((response) => response.text(), ignoreMissing),
-    get(path`/cluster/stacks/${stack}/settings`),
-  ]);
+  /** @type {[Api.StackSource | undefined, Api.StackSettings]} */
+  const [source, { Stack: { Variables } }] =
+    await Promise.all([get(`${route}/source`).catch(ignoreMissing), get(path`/cluster/stacks/${stack}/settings`)]);
+  const text = (!source?.Inputs || source.Inputs.Folder === TEXT_FOLDER)
+    && await send('GET', `${route}/compose`).then((response) => response.text(), ignoreMissing);
   if (text) {
     const variables = Object.entries(source?.Inputs?.Variables ?? {})
       .filter(([name]) => !Variables[name] && name !== 'COMPOSE_PROJECT_NAME')
@@ -69,15 +72,19 @@ const quote = (value) => (value.includes('"') ? `'${value}'` : `"${value}"`);
  * @returns {SourceFile[]}
  */
 function composeFiles({ Folder, Request, Files }) {
-  const nameOf = (/** @type {string} */ file) =>
-    (file === '-' ? 'standard input' : file.startsWith(`${Folder}/`) ? file.slice(Folder.length + 1) : file);
+  /** @param {string} file @param {string} folder */
+  const relative = (file, folder) =>
+    (file === '-' ? 'standard input' : file.startsWith(`${folder}/`) ? file.slice(folder.length + 1) : file);
   const position = (/** @type {string} */ file) =>
     Request.Files.findIndex((given) => `/${file}`.endsWith(`/${given.replace(/^[./]*\//, '')}`));
   const rank = (/** @type {string} */ file) =>
     position(file) + 1 || (/\/(docker-)?compose\.ya?ml$/.test(file) ? 1000 : 2000) + file.length;
   return Object.keys(Files).filter((file) => position(file) >= 0 || /\.ya?ml$/.test(file))
     .sort((a, b) => rank(a) - rank(b))
-    .map((file) => ({ name: nameOf(file), text: decodedText(Files[file]), path: file }));
+    .map((file, _, [main]) => ({
+      name: file === '-' ? 'compose.yaml' : relative(file, main.replace(/\/[^/]*$/, '')),
+      nameInPlans: relative(file, Folder), text: decodedText(Files[file]), path: file,
+    }));
 }
 
 /**

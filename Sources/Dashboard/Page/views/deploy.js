@@ -57,7 +57,8 @@ export function deployView(stack = '') {
     }, TYPING_PAUSE_MS);
     redraw();
   };
-  const plan = editor.planned.text.trim() && editor.planned.name ? planOf(editor.planned, file?.name) : undefined;
+  const plan = editor.planned.text.trim() && editor.planned.name
+    ? planOf(editor.planned, file?.nameInPlans) : undefined;
   const isCurrent = JSON.stringify(draft) === JSON.stringify(editor.planned);
   const ready = isCurrent && plan?.value?.Release && plan.value.Changes?.length ? plan.value : undefined;
   return [

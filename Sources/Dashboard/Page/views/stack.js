@@ -113,8 +113,10 @@ function lastFailure(stack) {
 /** @param {string} stack @param {boolean} mayRollBack */
 function releaseTable(stack, mayRollBack) {
   /** @param {Api.Release} release */
-  const description = ({ Reason, Source, Failure }) =>
-    [Reason, Source && muted(` ${Source.Commit.slice(0, 8)}`), Failure && muted(`: ${Failure.split('\n')[0]}`)];
+  const description = ({ Reason, Source, Checkout: commit = Source?.Commit, Failure }) => [
+    Reason, commit && muted(` ${commit.replace(/^(\w{8})\w*/, '$1')}`),
+    Failure && muted(`: ${Failure.split('\n')[0]}`),
+  ];
   return table({
     name: 'Releases', rows: releasesOf(stack), key: ({ ID }) => ID, whenEmpty: 'This stack has no releases.',
     columns: [

@@ -31,7 +31,7 @@ export function serviceSettings(service) {
   const settings = settingsOf(Spec).filter(({ key, read }) =>
     read(Spec) || !key.startsWith('healthcheck.') || (key === 'healthcheck.test' && !hasCheck));
   return [
-    toolSection('Resources, host names and health check',
+    toolSection('General',
       may('write', 'service', Spec.Labels) && actionButton('Edit', () => editService(service), { isPrimary: true }),
       facts(settings.map(({ label, read }) => [label, read(Spec) || muted('Not set')]))),
     section('Environment variables', variableTable(Spec)),

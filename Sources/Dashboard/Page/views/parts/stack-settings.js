@@ -29,7 +29,7 @@ export const settingsPart = (stack) => loaded(stackSettings(stack), (settings) =
   const pending = pendingText(settings);
   return [
     section('Services', serviceTable(stack)),
-    section('Domains', domainTable(stack, Variables)),
+    section('Domains', loaded(routes(), ({ Routes }) => domainTable(stack, Routes, Variables))),
     toolSection('Variables', actionButton('Add, or paste a .env file', () => setVariables(stack, Variables)),
       pending && notice('warning', pending, ' ', actionButton('Apply', () => applyVariables(stack))),
       variableTable(stack, settings)),
@@ -75,10 +75,10 @@ const loginTable = (stack, logins = {}) => table({
   ],
 });
 
-/** @param {string} stack @param {Record<string, Api.Variable>} variables */
-function domainTable(stack, variables) {
+/** @param {string} stack @param {Api.Route[]} all @param {Record<string, Api.Variable>} variables */
+function domainTable(stack, all, variables) {
   const rows = servicesOf(stack).flatMap((service) =>
-    (routes().value?.Routes ?? []).filter(({ ServiceID }) => ServiceID === service.ID).map((route) =>
+    all.filter(({ ServiceID }) => ServiceID === service.ID).map((route) =>
       ({ service, route, host: /^https?:\/\/([^/:]+\.[^/:]+)/.exec(route.URL)?.[1] })));
   return table({
     name: 'Domains', rows, key: ({ route }) => route.Route,
