@@ -26,8 +26,8 @@ const TEXT_FOLDER = '/project';
 export function stackSource(stack) {
   const release = releasesOf(stack).find(({ State }) => State === 'done') ?? releasesOf(stack)[0];
   if (!release) return { value: { kind: 'none', files: [] } };
-  return query(path`/cluster/stacks/${stack}/releases/${release.Number}`,
-    { load: (route) => loadSource(stack, route), everyMs: Infinity, isExpensive: true });
+  const route = path`/cluster/stacks/${stack}/releases/${release.Number}`;
+  return query(`${route}/source`, { load: () => loadSource(stack, route), everyMs: Infinity, isExpensive: true });
 }
 
 /** @param {unknown} error */
