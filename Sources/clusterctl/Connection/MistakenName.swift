@@ -43,12 +43,12 @@ struct MistakenName {
         let exact = services.filter { $0.name == ServiceSpelling(name).unqualified }
         // kubectl writes deployment/web.
         let key = String(name.cut(byte: "/").after ?? name[...])
-        let lines = (exact.isEmpty ? services.filter { $0.composeKey == key } : exact).map {
+        let lines = (exact.isEmpty ? services.filter { $0.nameInStack == key } : exact).map {
             spec -> String in
             let service = spec.name ?? ""
             let fact = "\(service) is a service\(spec.stack.map { " of the stack \($0)" } ?? "")."
             if let stack = spec.stack, takesServices {
-                return "\(fact) Run 'clusterctl stack \(verb) \(stack) \(spec.composeKey ?? service)'."
+                return "\(fact) Run 'clusterctl stack \(verb) \(stack) \(spec.nameInStack)'."
             }
             if ["exec", "port-forward"].contains(verb) { return "\(fact) Use that name." }
             if isShared || verb == "inspect" { return "\(fact) Run 'clusterctl service \(verb) \(service)'." }

@@ -37,7 +37,7 @@ struct ServiceSpelling {
         func named(_ name: ServiceSpelling) -> Service? {
             let exact = services.first { $0.name == name.unqualified }
             guard let stack, exact == nil || exact?.spec.stack == stack else { return exact }
-            return services.first { $0.spec.stack == stack && $0.spec.composeKey == name.text } ?? exact
+            return services.first { $0.spec.stack == stack && $0.spec.nameInStack == name.text } ?? exact
         }
         if let service = named(self) { return Match(service: service) }
         let numbered = text.wholeMatch(of: #/(.+)([.-])([1-9][0-9]{0,8})/#)
@@ -46,9 +46,10 @@ struct ServiceSpelling {
             return Match(service: service, slot: slot, isTaskName: true)
         }
         let matches = services.compactMap { service -> Match? in
-            guard let stack = service.spec.stack, let key = service.spec.composeKey else { return nil }
+            guard let stack = service.spec.stack else { return nil }
             if service.spec.labels?[StackLabel.containerName] == text { return Match(service: service) }
-            return numbered?.2 == "-" && base == "\(stack)-\(key)" ? Match(service: service, slot: slot) : nil
+            return numbered?.2 == "-" && base == "\(stack)-\(service.spec.nameInStack)"
+                ? Match(service: service, slot: slot) : nil
         }
         // The copies of a stack have the same `container_name`.
         let own = matches.filter { $0.service.spec.stack == stack }
@@ -92,9 +93,4 @@ struct ServiceSpelling {
             return nil
         }
     }
-}
-
-extension ServiceSpec {
-    /// The name of the service in the Compose files of its stack; nil if it belongs to none.
-    var composeKey: String? { stack.flatMap { name?.after(bytes: $0 + "_") }.map(String.init) }
 }

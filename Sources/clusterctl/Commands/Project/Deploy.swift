@@ -1,5 +1,6 @@
 import APIClient
 import Compose
+import Glibc
 import Model
 import Platform
 import Stacks
@@ -29,6 +30,7 @@ enum Deploy: Command {
         try await StackDeploy.retrying(arguments) {
             let settings = try await checkTarget(arguments, session)
             let definition = try await StackFileArguments.definition(arguments, session)
+            if let record = settings?.stack { try await checkEnvironment(for: definition, record, session) }
             try await checkVariables(of: definition, arguments, session)
             var deployment = try await StackDeploy.deployment(
                 of: definition, files: ProjectFiles.Choice(arguments, session), arguments, session)
@@ -66,7 +68,7 @@ enum Deploy: Command {
         if let original = try await original(of: name, settings, arguments, session) {
             throw Failure(
                 "\(name) would get the variables and host names of \(original)",
-                hint: "Use 'clusterctl staging' for a copy with its own. \(explicit)")
+                hint: "'clusterctl staging create' makes a copy with its own. \(explicit)")
         }
         if let release = try await session.engine.releasesIfKept(of: name)?.basis,
             release.source != nil || release.template != nil
@@ -88,6 +90,29 @@ enum Deploy: Command {
         guard arguments.flag("stack"), let own = try? StackFileArguments.defaultName(arguments).name, own != name
         else { return nil }
         return try await session.engine.services(inStack: own).isEmpty ? nil : own
+    }
+
+    /// Keeps production's values from reaching a staging stack through the environment, which takes precedence over stored variables.
+    private static func checkEnvironment(for definition: StackDefinition, _ record: StackSettings, _ session: Session)
+        async throws
+    {
+        guard let production = record.staging?.production else { return }
+        var exported: [String: String] = [:]
+        for name in definition.release(prunes: false).variableNames ?? []
+        where !["HOME", "PWD", "USER"].contains(name) && !name.hasPrefix(bytes: "COMPOSE_") {
+            let value = getenv(name).map { String(cString: $0) } ?? ""
+            if !value.isEmpty, value != record.variables[name]?.value { exported[name] = value }
+        }
+        guard !exported.isEmpty else { return }
+        // A deployer of staging may be unable to read production. Then no stored variable may be replaced.
+        let theirs = try? await ProductionStack(production, session).values
+        let names = exported.filter { name, value in theirs.map { $0[name] == value } ?? (record.variables[name] != nil)
+        }
+        guard !names.isEmpty else { return }
+        throw Failure(
+            "\(record.id) would get values from this shell that \(theirs == nil ? "may be" : "are") those of \(production): "
+                + Terminal.harmless(names.keys.sorted().joined(separator: ", ")),
+            hint: "Unset them. To use such a value, store it with 'clusterctl env --stack \(record.id) set'.")
     }
 
     private static func checkVariables(of definition: StackDefinition, _ arguments: Arguments, _ session: Session)

@@ -29,8 +29,9 @@ enum StagingPromote: Command {
         if !arguments.flag("plan") { try await session.awaitReleases(of: stack.staging.production, arguments) }
         let production = try await ProductionStack(stack.staging.production, session)
         let (tested, services) = try await running(stack)
+        let skipped = try await StackEdit.keys(of: arguments.values("skip"), in: production.name, session)
         let promotion = try Promotion(
-            from: services.map(\.spec), to: production.services.map(\.spec), skipping: Set(arguments.values("skip")))
+            from: services.map(\.spec), to: production.services.map(\.spec), skipping: Set(skipped))
         let ignored = arguments.values("ignore-variable").flatMap { $0.split(byte: ",") }.map(String.init)
         try promotion.checkBuilds(against: production.values, ignoring: Set(ignored))
         session.console.warn(of: [production.basis.releases.halfDeployedNote].compactMap(\.self) + promotion.notes)
@@ -83,6 +84,7 @@ enum StagingPromote: Command {
         state.tasks = try await session.engine.taskHistory(of: production.services)
         var release = try ReleaseSpec(asRunning: production.name, after: production.basis, takesAll: false, in: state)
         promotion.apply(to: &release, over: production.services)
+        release.checkout = tested.checkout
         release.reason = "\(Promotion.reason) \(tested.stack) \(tested.number)"
         // The leader refuses it if production changes after the user has seen the plan.
         release.basis = ReleaseSpec.Basis(production.settings.stack, newest: production.basis.releases.last)

@@ -118,7 +118,7 @@ enum StackEdit: Command {
         return try services.map { text in
             let name = ServiceSpelling(text)
             // The files may have a service that is not deployed.
-            return try name.service(among: present, in: stack)?.spec.composeKey
+            return try name.service(among: present, in: stack)?.spec.nameInStack
                 ?? name.unqualified.after(bytes: stack + "_").map(String.init) ?? text
         }
     }
