@@ -59,6 +59,8 @@ def shared() -> dict[str, Any]:
         "failsafe_mode": True,
         # A failover is faster than crash recovery.
         "primary_start_timeout": 0,
+        # A primary keeps its lock until it has stopped. If a full disk fails its last checkpoint, it may never stop.
+        "primary_stop_timeout": 15 if members() > 1 else 0,
         # The synchronous standby has all commits, however far its replay is behind.
         "maximum_lag_on_failover": 1 << 50,
         "postgresql": {"use_pg_rewind": True, "use_slots": True, "parameters": parameters},
@@ -87,8 +89,10 @@ def local_parameters() -> dict[str, str]:
     return tuned | user_parameters() | {
         "unix_socket_directories": str(RUN),
         "archive_mode": "on",
-        "archive_command": f"pgbackrest --config={RUN}/own.conf --stanza=$(cat {STANZA_FILE}) --pg1-path={DATA} "
-                           "archive-push %p",
+        # Patroni also runs this before a rewind, in another directory. It then fails at once, so that a previous
+        # primary does not wait for the archive.
+        "archive_command": f"test -e {STANZA_FILE} && pgbackrest --config={RUN}/own.conf --pg1-path={DATA} "
+                           f"--stanza=$(cat {STANZA_FILE}) archive-push %p",
     }
 
 
