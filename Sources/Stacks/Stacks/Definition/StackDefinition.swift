@@ -93,7 +93,7 @@ package struct StackDefinition: Sendable {
         let (name, variables) = (former.stack.name, settings.stack.variables)
         var source = kept
         let (applied, skipped) = settings.appliesVariables ? try source.apply(variables, in: name) : ([:], [])
-        var notices: [Notice]?
+        var notices: [Notice] = []
         if let (path, text) = settings.editedFile {
             notices = try source.replace(file: path, by: text, variables, in: name)
         }
@@ -104,7 +104,8 @@ package struct StackDefinition: Sendable {
         // The secrets that have got new values are external objects from now on.
         source.project = self.source.project
         self.source = source
-        if let notices { stack.notices = notices + stack.notices.filter { $0.place?.file == StackOverride.file } }
+        let placed = Set(notices.map { [$0.subject, $0.key, $0.message] })
+        stack.notices = notices + stack.notices.filter { !placed.contains([$0.subject, $0.key, $0.message]) }
         variableNames.formUnion(former.variableNames ?? [])
         keep(former.stack.files.filter(project.refers))
         placeMounts(as: former.definedSpecs)
