@@ -6,7 +6,7 @@ enum Rollback: Command {
         options: [ProjectStack.option] + StackRollback.syntax.options, notes: StackRollback.syntax.notes,
         examples: [
             .init("clusterctl rollback", "Undo the last deployment"),
-            .init("clusterctl rollback 3 --plan", "Show what a return to release 3 would change"),
+            .init("clusterctl rollback 3 --plan", "Show what a rollback to release 3 would change"),
         ])
 
     static func run(_ given: Arguments, in session: Session) async throws {

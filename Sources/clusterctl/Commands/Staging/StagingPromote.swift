@@ -16,7 +16,7 @@ enum StagingPromote: Command {
                 "ignore-variable", "NAMES",
                 "Accept that the build has used other values of these variables, separated by commas"),
             .flag("plan", "Show what would change, without changing anything"),
-            .flag("yes", short: "y", "Do not ask"),
+            .flag("yes", short: "y", "Do not ask for confirmation"),
         ] + ConvergenceWait.options,
         notes: [
             "Nothing is built, and only images change. Production keeps its own variables and settings. A failure is rolled back.",

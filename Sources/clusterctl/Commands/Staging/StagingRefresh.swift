@@ -21,7 +21,7 @@ struct StagingRefresh: Command {
             .flag("no-anonymize", "Serve the data as it is, and forget the command"),
             StagingStack.shareOption,
             .flag("plan", "Show where the data would come from, without changing anything"),
-            .flag("yes", short: "y", "Do not ask"),
+            .flag("yes", short: "y", "Do not ask for confirmation"),
             .value("timeout", "DURATION", "How long to wait for each step (default 5m)"),
         ] + StagingStack.options.filter { ["auth", "allow"].contains($0.name) }, trailing: "COMMAND ARG...",
         notes: [
