@@ -11,6 +11,7 @@ enum StagingPromote: Command {
         path: ["staging", "promote"], summary: "Deploy exactly the images that a staging stack runs to production",
         positionals: [StagingStack.positional],
         options: [
+            .value("commit", "ID", "Refuse unless the staging stack runs this commit, without uncommitted changes"),
             .repeated("skip", "SERVICE", "Leave the image of this service as it is"),
             .repeated(
                 "ignore-variable", "NAMES",
@@ -29,6 +30,11 @@ enum StagingPromote: Command {
         if !arguments.flag("plan") { try await session.awaitReleases(of: stack.staging.production, arguments) }
         let production = try await ProductionStack(stack.staging.production, session)
         let (tested, services) = try await running(stack)
+        if let commit = arguments.value("commit"), commit != tested.source?.commit ?? tested.checkout {
+            throw Failure(
+                "\(stack.name) does not run the commit \(commit)",
+                hint: "Give all 40 digits. 'clusterctl stack releases \(stack.name)' shows what it runs.")
+        }
         let skipped = try await StackEdit.keys(of: arguments.values("skip"), in: production.name, session)
         let promotion = try Promotion(
             from: services.map(\.spec), to: production.services.map(\.spec), skipping: Set(skipped))

@@ -25,6 +25,17 @@ import Testing
 
     private var choice = ImageChoice(name: name)
 
+    @Test mutating func restartKeepsAPromotedImageAlthoughItsNameStandsForAnOlderBuild() {
+        choice.named = [Self.built("older")]
+        choice.current = "promoted"
+        choice.isBuiltByStack = true
+        choice.isStagingBuild = true
+        #expect(choice.withoutRegistry?.digest == "promoted")
+        choice.own = Self.held("rebuilt", at: 2)
+        choice.isJustBuilt = true
+        #expect(choice.withoutRegistry?.digest == "rebuilt")
+    }
+
     @Test mutating func theNewestBuildOfAnotherNodeNeedsNoRegistry() {
         choice.named = [Self.built("new", at: 2), Self.built("old")]
         choice.current = "old"
