@@ -6,6 +6,7 @@ import HTTP
 import Model
 import Planning
 import Platform
+import RouteLabels
 import Stacks
 import Store
 
@@ -34,6 +35,12 @@ enum StagingRoutes {
         }
         try view.checkRight(toDataOf: staging.production)
         staging.hasData = true
+        // The services are created again, so the caller must be able to read the secrets of their routes.
+        let created = Set(stack.files.filter { !$0.isExternal }.map(\.spec.name))
+        for name in Set(stack.services.flatMap { RouteLabels.files(.secret, in: $0.spec.labels) }).subtracting(created)
+        {
+            _ = try view.find(Secret.self, name)
+        }
         for service in stack.services { try StagingRules.checkRoutes(of: service.spec, staging, view.snapshot) }
         for service in view.snapshot.services(of: stack.name) { trial.delete(Service.self, service.id) }
         for volume in view.snapshot.all(ClusterVolume.self, where: { $0.volume.labels?[StackLabel.name] == stack.name })

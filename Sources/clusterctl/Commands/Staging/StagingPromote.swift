@@ -55,7 +55,12 @@ enum StagingPromote: Command {
                 "\(name) is stopped, and would keep its image", hint: "Start it, or leave it out with --skip.")
         }
         let check = try await StackCheck.passed(by: release, session.engine) { try release.changes(from: $0) }
-        _ = try await StackChangesView.show(check, of: release, builds: [], session)
+        // The managers' plans of tasks would look the images up by name, and miss the new digests.
+        var changes = StackChangesView.namingImages(check.changes, of: release)
+        for index in changes.services.indices {
+            changes.services[index].differences.removeAll { $0.path.hasPrefix(bytes: "Labels.martlet.stack.") }
+        }
+        for line in StackChangesView.lines(changes, prunes: false) { session.console.line(Terminal.harmless(line)) }
         for hazard in await session.engine.hazards(of: release, over: production.services) {
             session.console.line(Hazards.mark + hazard)
         }
