@@ -282,7 +282,7 @@ struct StackDeployment {
                 $0.readOnly != true && ($0.localVolumeName ?? $0.folder) != nil
             } == true
         }
-        guard mayHaveData, (try? await session.backups())?.unsavedPlaces != nil else { return }
+        guard mayHaveData, stack.production == nil, (try? await session.backups())?.unsavedPlaces != nil else { return }
         session.console.line(
             "Note: \(stack.name) keeps data, and the cluster makes no backups. \(BackupConfigure.reminder)")
     }
