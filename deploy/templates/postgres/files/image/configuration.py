@@ -6,7 +6,7 @@ from pathlib import Path
 from typing import Any
 
 import peers
-from common import DATA, MB, ROLE, RUN, VOLUME, Failure, secret, variable
+from common import DATA, MB, ROLE, RUN, VOLUME, Failure, execute, secret, variable
 from data_directory import STANZA_FILE
 
 # Patroni takes these parameters only from the configuration that all members share.
@@ -45,6 +45,15 @@ def user_parameters() -> dict[str, str]:
             raise Failure(f"'{setting.strip()}' in the variable settings must be NAME=VALUE")
         parameters[match[1].lower()] = match[2]
     return parameters
+
+
+def check_user_parameters() -> None:
+    """Patroni would drop an invalid parameter, and only log that."""
+    options = [f"--{name}={value}" for name, value in user_parameters().items()]
+    try:
+        execute("postgres", "-C", "port", "-D", RUN, "--config-file=/dev/null", *options)
+    except Failure as error:
+        raise Failure(f"the variable settings is invalid: {str(error).rpartition('FATAL: ')[2]}") from None
 
 
 def shared() -> dict[str, Any]:

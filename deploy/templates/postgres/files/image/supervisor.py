@@ -111,6 +111,7 @@ def repeat(work: Callable[[], None], seconds: float) -> None:
 
 def run() -> None:
     # A wrong variable ends the task here, so that the release fails.
+    configuration.check_user_parameters()
     path = write(RUN / "patroni.yml", json.dumps(configuration.patroni()))
     Repository.own()
     for leftover in (data_directory.NEW, drill.DIRECTORY, recovery.SCRATCH):
