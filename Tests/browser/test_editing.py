@@ -95,7 +95,8 @@ class EditingTests(PageTest):
         variables = self.dialog.get_by_label("Environment variables").input_value()
         self.fill(Replicas="2", Memory_limit="", CPU_limit="0.5", Host_names="new.test:80", Health_check_command=CHECK,
                   Check_interval="1s", Environment_variables=variables.replace("DEBUG=1", "PRICE=$5 # each"))
-        self.confirm("Apply", r"(?s)PRICE", "stack edit form --service web --set deploy.replicas=2 .*")
+        self.confirm("Apply", r"PRICE[\s\S]*memory: 64 MiB -> none[\s\S]*cpus: none -> 0\.5",
+                     "stack edit form --service web --set deploy.replicas=2 .*")
         self.assertEqual(len(ctl("stack", "releases", "form", "--format", "{{.Number}}").split()), 2)
         deploy()
         spec = spec_of("form_web")
@@ -104,7 +105,7 @@ class EditingTests(PageTest):
         self.assertEqual(container["Healthcheck"], {"Test": ["CMD-SHELL", CHECK], "Interval": 10**9})
         self.assertEqual(spec["TaskTemplate"]["Resources"]["Limits"], {"NanoCPUs": 5 * 10**8})
         self.assertEqual(spec["Mode"], {"Replicated": {"Replicas": 2}})
-        self.assertEqual(re.findall(r"https://(old|new)\.test", ctl("route", "ls")), ["new"])
+        self.assertEqual(re.findall(r"(old|new)\.test", ctl("route", "ls")), ["new"])
 
         self.row(CHECK).get_by_role("button", name="Edit").click()
         self.fill(Host_names="")

@@ -1,7 +1,7 @@
 // Shows plans: settings that differ, and what happens to tasks.
 
 import { h } from '../ui/element.js';
-import { composeKey, isInternalPath } from '../ui/words.js';
+import { composeKey, isInternalPath, withUnits } from '../ui/words.js';
 
 const MOST_LINES = 200;
 /** @type {Record<string, string>} */
@@ -40,7 +40,8 @@ function stepText({ Action, Node = 'no node', FormerNode = Node }) {
 export function differenceList(all) {
   const list = all.filter(({ Path }) => !isInternalPath(Path));
   return list.length > 0 && h('dl.differences',
-    list.map(({ Path, Text }) => h('div', h('dt', composeKey(Path)), h('dd', Text.replace(' -> ', ' → ')))));
+    list.map(({ Path, Text }) => h('div', h('dt', composeKey(Path)),
+      h('dd', withUnits(Path, Text).replace(' -> ', ' → ')))));
 }
 
 /**

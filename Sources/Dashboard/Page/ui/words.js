@@ -1,5 +1,7 @@
 // The words of a Compose file for the fields of a service in the API.
 
+import { bytes } from './format.js';
+
 /** By the start of a path, without `TaskTemplate`. A longer start comes first. */
 const KEYS = Object.entries({
   'ContainerSpec.Args': 'command', 'ContainerSpec.Command': 'entrypoint', 'ContainerSpec.Dir': 'working_dir',
@@ -40,8 +42,18 @@ export function composeKey(path) {
 }
 
 /**
+ * The values of a difference, with bytes and CPUs as people write them.
+ * @param {string} path
+ * @param {string} text
+ */
+export function withUnits(path, text) {
+  if (path.endsWith('.NanoCPUs')) return text.replace(/\d+/g, (digits) => `${Number(digits) / 1e9}`);
+  return path.endsWith('.MemoryBytes') ? text.replace(/\d+/g, (digits) => bytes(Number(digits))) : text;
+}
+
+/**
  * The output of a plan of `clusterctl`, with these words for its settings and without internal labels.
  * @param {string} text
  */
 export const withComposeKeys = (text) => text.replace(/^( {4})([A-Z]\S*):(.*\n?)/gm,
-  (_, margin, path, rest) => (isInternalPath(path) ? '' : `${margin}${composeKey(path)}:${rest}`));
+  (_, margin, path, rest) => (isInternalPath(path) ? '' : `${margin}${composeKey(path)}:${withUnits(path, rest)}`));
