@@ -114,8 +114,10 @@ struct VolumeCheck {
     private func note(on volume: String, after: Snapshot) -> String? {
         let records = after.volumes(named: volume)
         let users = records.map { ($0.hostname, $0.slots.compactMap(after.service(usingSlot:)).map(\.spec)) }
-        let ofStack = users.map { host, specs in (host, specs.filter { $0.stack != nil && $0.stack == spec.stack }) }
-            .filter { !$0.1.isEmpty }
+        let shares = { (user: ServiceSpec) in
+            user.stack != nil && user.stack == spec.stack && user.labels?[SeparateDatabases.label] != "true"
+        }
+        let ofStack = users.map { host, specs in (host, specs.filter(shares)) }.filter { !$0.1.isEmpty }
         let sharers = ofStack.flatMap(\.1)
         if sharers.contains(where: \.hasOneSlot) || spec.volumeGroup.contains(volume), ofStack.count > 1 {
             return

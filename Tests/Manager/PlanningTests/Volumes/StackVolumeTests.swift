@@ -187,6 +187,15 @@ import Testing
         #expect(replicated.notes(after: world.snapshot).isEmpty)
     }
 
+    @Test(arguments: [true, false]) func shrinkingWarnsOfSeparateDataUnlessItIsReplicated(isReplicated: Bool) throws {
+        var world = try World(seed: 3, nodes: 3)
+        let labels = stack.merging([SeparateDatabases.label: "\(isReplicated)"]) { $1 }
+        try world.deploy("db", volumes: ["data"], replicas: 3, labels: labels)
+        try world.updateService("db") { $0.mode = .replicated(1) }
+        let notes = check(mount("data"), labels: labels, in: world).notes(after: world.snapshot)
+        #expect(notes.contains { $0.contains("volume bind") } == !isReplicated)
+    }
+
     @Test func severalReplicasKeepOneVolumeOnEachNode() throws {
         var world = try World(seed: 3, nodes: 3)
         let notes = check(mount("cache"), replicas: 3, in: world).notes(after: world.snapshot)
