@@ -2,6 +2,7 @@ import APIClient
 import Compose
 import HTTP
 import Model
+import Platform
 import Stacks
 
 /// Removes stacks.
@@ -24,11 +25,12 @@ enum StackRemove: Command {
             .flag("plan", "List what would be removed, without removing anything"),
             .flag(
                 "yes", short: "y",
-                "Do not ask about volumes, variables or the stack of the current directory, or after a failed rollback with data"
+                "Do not ask about volumes, variables, shared networks or the stack of the current directory, or after a failed rollback with data"
             ),
         ],
         notes: [
             "A service is removed after those that depend on it have stopped, and global services last.",
+            "A stack cannot be removed while 'clusterctl app connect' connects another one to it. If other services only share a network with it, the command asks, and keeps that network.",
             "Without --volumes, volumes and keys stay, because they may hold data. Only those of a preview are removed.",
             "--volumes keeps bind mounts, external volumes, network shares, and volumes that other services use. Backups are kept too.",
             "The variables stay until the stack's volumes and directories are deleted, because they may be the passwords of that data. The next deployment reuses them.",
@@ -39,6 +41,9 @@ enum StackRemove: Command {
     static func run(_ arguments: Arguments, in session: Session) async throws {
         let timeout = Duration.nanoseconds(try arguments.nanoseconds("timeout") ?? 120_000_000_000)
         try await session.forEach(try StackFileArguments.naming(arguments).positionals) { stack in
+            let dependents = StackDependents(of: stack, in: try await StackState.load(session.engine))
+            try dependents.requireNoClients()
+            if let hazard = dependents.hazard { session.console.line(Hazards.mark + Terminal.harmless(hazard)) }
             var settings: PushSettings?
             do { settings = try await session.engine.settings(of: stack) } catch let error as EngineError
                 where error.isUnknownCall
@@ -53,7 +58,7 @@ enum StackRemove: Command {
                 ])
             }
             guard !arguments.flag("plan") else { return try await showPlan(for: stack, arguments, session) }
-            if arguments.positionals.isEmpty || losesPasswords {
+            if arguments.positionals.isEmpty || losesPasswords || dependents.hazard != nil {
                 try await arguments.confirm("Remove the stack \(stack)?", in: session)
             }
             if !arguments.flag("volumes") {
@@ -63,7 +68,7 @@ enum StackRemove: Command {
             let keys = try await countKeys(of: stack, session)
             let volumes =
                 arguments.flag("volumes") ? try await agreedVolumes(of: stack, keys: keys, arguments, session) : []
-            do { try await remove(stack, timeout, session, volumes: volumes) } catch {
+            do { try await remove(stack, timeout, session, volumes: volumes, keeping: dependents.networks) } catch {
                 // A stack that was removed without --volumes may have nothing left but its logs.
                 if arguments.flag("volumes") { _ = try? await removeLogs(of: stack, session) }
                 throw error
@@ -172,7 +177,10 @@ enum StackRemove: Command {
         return try await plan().removed(alsoBy: shown)
     }
 
-    static func remove(_ stack: String, _ timeout: Duration, _ session: Session, volumes: [VolumeSummary] = [])
+    static func remove(
+        _ stack: String, _ timeout: Duration, _ session: Session, volumes: [VolumeSummary] = [],
+        keeping shared: [Network] = []
+    )
         async throws
     {
         var record: StackSettings?
@@ -205,7 +213,8 @@ enum StackRemove: Command {
             session.console.line("\(kind.rawValue) \(file.spec.name) removed")
         }
         try await VolumeRemoval.remove(volumes, within: timeout, retry: "stack rm --volumes \(stack)", in: session)
-        try await NetworkRemoval(stack: stack, timeout: timeout, session: session).run(networks)
+        let unshared = networks.filter { network in !shared.contains { $0.id == network.id } }
+        try await NetworkRemoval(stack: stack, timeout: timeout, session: session).run(unshared)
         guard record?.parent != nil else { return }
         let left = try await session.engine.fetch([VolumeSummary].self, ["cluster", "volumes"]).filter { volume in
             record?.preview != nil && volume.labels?[Stack.nameLabel] == stack && !NodeVolume.isFolder(volume.name)
