@@ -53,7 +53,6 @@ services:
         martlet.action.import: /usr/local/bin/import-database
         martlet.action.clone: /usr/local/bin/import-database
         martlet.action.restore: archive_id
-        martlet.action.restore.network: "true"
 
   archive:
     profiles: [volume]
@@ -73,6 +72,8 @@ services:
         martlet.ready: tcp:2222
         martlet.ready.interval: 5s
         martlet.placement.apart: db:preferred
+        # A restored stack reads the archive from this service.
+        martlet.action.restore.network: "true"
 
 volumes:
   data:

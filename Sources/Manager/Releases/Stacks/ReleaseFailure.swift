@@ -54,6 +54,11 @@ struct ReleaseFailure {
             advice = [failures.first?.hint].compactMap(\.self)
         }
         advice = advice.map(namingRetry) + (rollback.map(dataAdvice) ?? [])
+        if release.isAppRestore {
+            advice.append(
+                "To give up, or before a restore to another time, run 'clusterctl stack rm --volumes \(release.stack)'."
+            )
+        }
         let log = String(middle.joined(separator: "\n").prefix(Limits.characters))
         return ([headline] + (log.isEmpty ? [] : [log]) + advice).joined(separator: "\n")
     }
@@ -67,7 +72,9 @@ struct ReleaseFailure {
         if case (let before, let rest?) = text.cut(bytes: restart) {
             text = "\(before)\(rest.cut(byte: "'").after ?? "")"
         }
-        if release.isRollback { text = text.replacing("Correct the files", with: "Correct the cause") }
+        if release.isRollback || release.isAppRestore {
+            text = text.replacing("Correct the files", with: "Correct the cause")
+        }
         return text.replacing("deploy again", with: release.retryAdvice)
             .replacing("repeat the deployment or rollback", with: release.retryAdvice)
     }

@@ -79,6 +79,12 @@ extension StackRelease {
     /// Whether it returns the stack to an earlier release.
     package var isRollback: Bool { origin != number }
 
+    /// Begins the `reason` of a release by `app restore`. The name of the source follows.
+    package static let appRestoreReason = "restore of "
+
+    /// Whether it creates the stack from the archive of another one.
+    package var isAppRestore: Bool { reason.hasPrefix(bytes: Self.appRestoreReason) }
+
     /// A release saves or fetches its data before it writes any service.
     var hasBegunToWrite: Bool { (data == nil || data?.savedAt != nil) && dataRollback?.phase != .fetching }
 
@@ -109,7 +115,7 @@ extension StackRelease {
         case "edit", "env": return "repeat your 'clusterctl stack \(reason)' command"
         case Promotion.reason, "refresh":
             return "repeat your 'clusterctl staging \(reason.cut(byte: " ").before)' command"
-        case "restore": return "repeat your 'clusterctl backup restore' command"
+        case "restore": return "repeat your 'clusterctl \(isAppRestore ? "app" : "backup") restore' command"
         case "upgrade" where template == nil, "update": return "run 'clusterctl stack upgrade \(stack)'"
         case "deploy" where template == nil && source == nil:
             return "run 'clusterctl stack deploy \(stack)' with the same options"

@@ -74,6 +74,16 @@ import Testing
         #expect(crash == "db exited\n  | deploy again\nCorrect it and \(step).")
     }
 
+    @Test(arguments: [("restore of pg", "app"), ("restore from backup b", "backup")])
+    func adviceNamesTheKindOfRestore(reason: String, noun: String) {
+        let release = StackRelease(stack: "old", number: 1, reason: reason, at: .zero)
+        let text = ReleaseFailure(release: release, changed: [], snapshot: Snapshot(schema: .cluster))
+            .text(of: [Failure("db exited", hint: "Correct the files and deploy again.")], rollback: nil)
+        #expect(text.contains("repeat your 'clusterctl \(noun) restore' command"))
+        #expect(text.contains("Correct the cause") == (noun == "app"))
+        #expect(text.hasSuffix("'clusterctl stack rm --volumes old'.") == (noun == "app"))
+    }
+
     @Test(arguments: [true, false]) func rollbackAfterAMigrationNamesTheSavedData(isSaved: Bool) {
         var release = StackRelease(stack: "shop", number: 2, reason: "push", at: .zero)
         release.data = ReleaseData()

@@ -36,13 +36,15 @@ enum AppRestore: Command {
         let time = try time(arguments, now: session.now)
         let source = try await Application(installedAs: arguments.positionals[0], session)
         let provider = try await Provider(source.name, with: .restore, session)
+        try await checkArchive(of: provider, reaches: time, session)
         let settings = try await session.engine.settings(of: name)
-        var variables = try await variables(of: source, provider, for: name, at: time)
+        var variables = try await variables(of: source, provider, for: name, at: time, session)
         if try await session.engine.releases(of: name).areAttempts(toInstall: source.template) {
             let stored = settings.stack.variables
             guard ["STACK", "TIME"].allSatisfy({ stored[prefix + $0] == variables[prefix + $0] }) else {
+                let former = stored[prefix + "TIME"]?.value ?? ""
                 throw Failure(
-                    "\(name) was started with another source or time",
+                    "\(name) was started with another source or time" + (former.isEmpty ? "" : " (\(former))"),
                     hint: "Choose another name, or remove it with 'clusterctl stack rm --volumes \(name)'.")
             }
             variables = stored
@@ -54,12 +56,12 @@ enum AppRestore: Command {
         if source.settings.override?.isEmpty == false {
             session.console.warn(of: ["\(name) does not get the override of \(source.name)"])
         }
-        session.console.line("Restoring \(source.name) up to \(time.isEmpty ? "the end of its archive" : time)")
+        session.console.line("Restoring \(source.name) up to \(time?.description ?? "the end of its archive")")
         session.console.line("'clusterctl stack ps \(name)' shows its state meanwhile")
         try await application.withDefinition { [application, arguments] definition in
             try await arguments.agree(to: application.requests(of: definition.stack), in: session)
             let deployment = try await application.deployment(
-                of: definition, reason: "restore of \(source.name)", arguments, session)
+                of: definition, reason: StackRelease.appRestoreReason + source.name, arguments, session)
             try await application.run(deployment, session)
         }
         // While the new stack is on the source's network, the source cannot be removed.
@@ -69,16 +71,29 @@ enum AppRestore: Command {
             "\(name) is ready. Run 'clusterctl app switch \(source.name) \(name)' to move the applications to it")
     }
 
-    /// RFC 3339 in UTC with whole seconds; empty without `--time`.
-    private static func time(_ arguments: Arguments, now: Timestamp) throws -> String {
-        guard let text = arguments.value("time") else { return "" }
+    /// In whole seconds; nil without `--time`.
+    private static func time(_ arguments: Arguments, now: Timestamp) throws -> Timestamp? {
+        guard let text = arguments.value("time") else { return nil }
         let instant = try LogQuery.instant(text, now: now, arguments, option: "time")
         guard instant <= now, instant.seconds > 0 else { throw arguments.invalid("time", text, "in the past") }
-        return "\(Timestamp(seconds: instant.seconds))"
+        return Timestamp(seconds: instant.seconds)
+    }
+
+    /// Refuses a time before the reported beginning of the archive. Without a report, the new stack finds that out itself.
+    private static func checkArchive(of provider: Provider, reaches time: Timestamp?, _ session: Session) async throws {
+        // A token may lack the permission to list backups.
+        guard let time, let archives = (try? await session.backups())?.archives,
+            let since = archives.first(where: { $0.service == provider.service.name })?.since, time < since
+        else { return }
+        throw Failure(
+            "cannot restore \(provider.stack) to \(time): the archive begins at \(since)",
+            hint: "Choose a later time. 'clusterctl backup ls' shows the range.")
     }
 
     /// The source's variables, without those that describe its own restore or that the template must generate again.
-    private static func variables(of source: Application, _ provider: Provider, for name: String, at time: String)
+    private static func variables(
+        of source: Application, _ provider: Provider, for name: String, at time: Timestamp?, _ session: Session
+    )
         async throws -> [String: StackSettings.Variable]
     {
         var variables = source.project.variables.filter { !$0.key.hasPrefix(bytes: prefix) }
@@ -87,9 +102,10 @@ enum AppRestore: Command {
             variables[prefix + renewed] = previous
         }
         variables[prefix + "STACK"] = .init(source.name, isSecret: false)
-        variables[prefix + "TIME"] = .init(time, isSecret: false)
+        variables[prefix + "TIME"] = .init(time?.description ?? "", isSecret: false)
         variables[StackConnection.listVariable] = nil
-        if provider[.restoreNetwork] == "true" {
+        let services = try await session.engine.services(inStack: source.name)
+        if services.contains(where: { $0.spec.labels?[Provider.Action.restoreNetwork.rawValue] == "true" }) {
             var connection = StackConnection(client: name, provider: source.name, name: name, variable: nil)
             connection.network = try await provider.network()
             variables[StackConnection.listVariable] = .init(try StackConnection.text(of: [connection]), isSecret: false)
