@@ -41,6 +41,8 @@ package struct TemplateProject {
     package let labels: [String: [String: String]]
     /// The addresses of its routes, the main one first.
     package private(set) var addresses: [String] = []
+    /// A sentence for each variable whose value the template does not allow. It omits the value, which may be secret.
+    package private(set) var invalidValues: [String] = []
     private var composeFile: TemplateComposeFile
 
     /// See `ProjectSources.origins`.
@@ -69,6 +71,13 @@ package struct TemplateProject {
         for entry in settings.environment {
             let value = try values.value(of: entry, isVariable: false)
             environment[entry.name] = choices.variables[entry.name]?.value == value ? value : secure.secured(value)
+        }
+        for allowed in settings.allowed {
+            guard let value = try values.variable(allowed.variable) else {
+                throw TemplateSettings.error("allowed.\(allowed.variable.prefix(80)) names no variable")
+            }
+            guard !allowed.contains(value) else { continue }
+            invalidValues.append(Terminal.harmless("the variable \(allowed.variable) must be \(allowed.description)"))
         }
         // These have no placeholders, so a password that occurs in one does so by chance.
         files = template.files ?? [:]

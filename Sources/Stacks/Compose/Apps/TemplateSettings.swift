@@ -18,6 +18,7 @@ struct TemplateSettings {
     private static let mostEntries = 1_000
 
     var variables: [Entry]
+    var allowed: [AllowedValues] = []
     /// The content of the project's `.env`.
     var environment: [Entry] = []
     var domains: [Domain] = []
@@ -30,6 +31,7 @@ struct TemplateSettings {
             throw ComposeError(error.message, at: Place(file: AppTemplate.settingsFile, line: error.line))
         }
         variables = Self.entries(of: document["variables"])
+        for (name, table) in document["allowed"]?.table ?? [] { allowed.append(try AllowedValues(of: name, table)) }
         let config = document["config"]
         environment = Self.entries(of: config?["env"]) + (config?["env"]?.array ?? []).flatMap(Self.assignments)
         for domain in config?["domains"]?.array ?? [] {
@@ -49,7 +51,10 @@ struct TemplateSettings {
             }
             files.append((names.joined(separator: "/"), content))
         }
-        guard [variables.count, environment.count, domains.count, files.count].max() ?? 0 <= Self.mostEntries else {
+        guard
+            [variables.count, allowed.count, environment.count, domains.count, files.count].max() ?? 0
+                <= Self.mostEntries
+        else {
             throw Self.error("a template can have up to \(Self.mostEntries) entries of each kind")
         }
     }

@@ -45,7 +45,7 @@ enum AppInstall: Command {
             try await arguments.agree(to: application.requests(of: definition.stack), in: session)
             guard !arguments.flag("plan") else { return }
             try await application.run(deployment, session)
-            conclude(application, session)
+            conclude(application, definition.stack, session)
         }
     }
 
@@ -82,7 +82,7 @@ enum AppInstall: Command {
         for line in rows.isEmpty ? [] : ["Variables, which --set changes:"] + rows { session.console.line(line) }
     }
 
-    private static func conclude(_ application: Application, _ session: Session) {
+    private static func conclude(_ application: Application, _ stack: Stack, _ session: Session) {
         let (project, console) = (application.project, session.console)
         let secrets = project.variables.filter(\.value.isSecret).keys.sorted()
         // The password of a person is more likely to be wanted than that of a database.
@@ -96,6 +96,9 @@ enum AppInstall: Command {
             console.line(
                 "Run 'clusterctl stack env get \(application.name) \(example)' to see one, and 'clusterctl stack env ls \(application.name)' for the user names."
             )
+        }
+        if stack.services.contains(where: { $0.spec.labels?[Provider.Action.connect.rawValue] != nil }) {
+            console.line("Run 'clusterctl app connect \(application.name) STACK' to connect a stack to it.")
         }
         for address in project.addresses.reversed() { console.line(address) }
     }

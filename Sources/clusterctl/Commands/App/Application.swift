@@ -96,7 +96,10 @@ struct Application {
     }
 
     /// Calls `body` with the definition of the stack, while its files exist.
+    ///
+    /// - Throws: `Failure` if the template does not allow the value of a variable.
     func withDefinition<Value>(_ body: (StackDefinition) async throws -> Value) async throws -> Value {
+        guard project.invalidValues.isEmpty else { throw Failure(project.invalidValues.joined(separator: "\n")) }
         // A setting in `.env` may have the name of the variable that it is made from.
         let variables = project.variables.filter { project.environment[$0.key] ?? $0.value.value == $0.value.value }
         var settings = settings

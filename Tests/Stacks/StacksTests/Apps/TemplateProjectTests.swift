@@ -54,6 +54,29 @@ struct InstalledTemplate {
         #expect(error.map { "\($0)".hasPrefix("docker-compose.yml:\(line): ") } == true)
     }
 
+    @Test(arguments: [
+        ("values = [1, 'a*']", "1", true), ("values = [1, 'a*']", "abc", true), ("values = [1, 'a*']", "11", false),
+        ("min_size = '1k'", "1024", true), ("min_size = '1k'", "1023", false), ("min_size = '0'", "much", false),
+    ])
+    func variableIsComparedWithItsAllowedValues(rule: String, value: String, isAllowed: Bool) throws {
+        let installed = try InstalledTemplate("[variables]\nv = ''\n[allowed.v]\ndescription = 'good'\n\(rule)") {
+            $0.variables["v"] = .init(value, isSecret: false)
+        }
+        #expect(installed.project.invalidValues == (isAllowed ? [] : ["the variable v must be good"]))
+    }
+
+    @Test(arguments: [
+        "v = 1", "v = {values = [1]}", "w = {description = 'd'}", "v = {description = 'd', value = [1]}",
+        "v = {description = 'd', values = 1}", "v = {description = 'd', values = ['[']}",
+        "v = {description = 'd', values = []}", "v = {description = 'd', min_size = 'big'}",
+    ])
+    func invalidAllowedValuesAreRefused(entry: String) {
+        let error = #expect(throws: ComposeError.self) {
+            try InstalledTemplate("[variables]\nv = 1\n[allowed]\n\(entry)")
+        }
+        #expect(error.map { "\($0)".contains("allowed.") } == true)
+    }
+
     @Test func generatedValuesAreSecretsAndStayTheSame() throws {
         let first = try InstalledTemplate(Self.generated).project
         let values = first.environment
