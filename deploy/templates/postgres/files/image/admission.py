@@ -3,16 +3,22 @@
 Patroni's keys say which members have all commits. Without the keys, Patroni would accept any member as the primary,
 even an empty one. So then all members must be present, and the one with the newest data starts first.
 """
+import time
 from collections.abc import Callable
 
 import data_directory
 import peers
 import recovery
-from common import Failure, log, variable
+from common import VOLUME, Failure, log, variable, write
 from repository import Repository
 
 # Unlike Patroni's keys, this one is in the cluster's backups.
 CREATED_KEY = "created"
+# The messages of the last failed restores, one per line.
+RESTORE_FAILURES = VOLUME / "restore-failures"
+# A release fails with the third failure of a task.
+QUICK_RESTORES = 3
+RESTORE_PAUSE_SECONDS = 3600
 
 
 def admit(set_note: Callable[[str], None]) -> None:
@@ -54,10 +60,22 @@ def create_or_restore(is_initialized: bool, set_note: Callable[[str], None]) -> 
         raise Failure("all volumes are empty, and the archive has no backup of the database. To start with an "
                       f"empty one, run 'clusterctl kv rm --recurse {variable('MARTLET_KEY_PREFIX')}'")
     if variable("RESTORE_STACK"):
-        plan = recovery.plan(Repository.source(), variable("RESTORE_TIME"))
-        set_note("restoring from the archive")
-        with recovery.restored(plan, data_directory.NEW):
-            log("the restore is complete")
-        data_directory.adopt_as_new_database()
+        restore(set_note)
     else:
         data_directory.create()
+
+
+def restore(set_note: Callable[[str], None]) -> None:
+    """Each failure ends the task. Since every attempt downloads the database, later tasks wait before they try."""
+    plan = recovery.plan(Repository.source(), variable("RESTORE_TIME"))
+    failures = RESTORE_FAILURES.read_text().splitlines() if RESTORE_FAILURES.exists() else []
+    if len(failures) >= QUICK_RESTORES and time.time() < RESTORE_FAILURES.stat().st_mtime + RESTORE_PAUSE_SECONDS:
+        raise Failure(failures[-1])
+    set_note("restoring from the archive")
+    try:
+        with recovery.restored(plan, data_directory.NEW):
+            log("the restore is complete")
+    except recovery.RestoreFailure as error:
+        write(RESTORE_FAILURES, "\n".join([*failures, str(error)][-QUICK_RESTORES:]))
+        raise
+    data_directory.adopt_as_new_database()

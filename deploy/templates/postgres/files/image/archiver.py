@@ -2,7 +2,7 @@
 
 A successful archive_command proves too little. pgBackRest drops WAL when its queue is full, and a promoted standby
 assumes that its predecessor has archived everything. So this lists the archive, and adds what is missing from pg_wal.
-If a segment is gone from there too, a new base backup follows.
+If a segment is gone from there too, a new base backup follows, and the time until then is recorded as a gap.
 """
 import collections
 import shutil
@@ -15,7 +15,7 @@ import data_directory
 import wal
 from common import DATA, ROLE, RUN, Failure, log, timestamp
 from database import query
-from repository import Repository
+from repository import End, Repository
 
 DAY = 86_400
 # A little more than archive_timeout, which ignores a segment that has only unimportant records.
@@ -45,7 +45,7 @@ class Archiver:
         # The first segment that has not been seen in the archive.
         self.next_segment = 0
         self.has_gap = False
-        self.written = (0.0, 0)
+        self.end = End()
         self.worker = ThreadPoolExecutor(1)
         self.backup: Future[str] | None = None
         self.backup_error = ""
@@ -93,17 +93,38 @@ class Archiver:
         if backups:
             newest = backups[-1]
             timeline = int(newest["archive"]["stop"][:8], 16)
-            self.next_segment = data_directory.parse_lsn(newest["lsn"]["start"]) // wal.SEGMENT
+            self.end = self.repository.read_end(stanza)
+            self.next_segment = min(first_segment(newest), self.first_unverified_segment())
             # A previous primary may have finished its backup after this timeline had branched off.
             self.has_gap = history.timeline_before(data_directory.parse_lsn(newest["lsn"]["stop"])) != timeline
             present = self.repository.files(self.directory())
             for name in history.files_after(timeline):
                 if name not in present:
                     self.has_gap |= not self.add(name)
-            self.status["since"] = timestamp(backups[0]["timestamp"]["stop"] + 1)
-            if end := self.repository.read_end(stanza):
-                self.status["until"] = timestamp(end["time"])
+            self.update_status()
         self.history = history
+
+    def first_unverified_segment(self) -> int:
+        """An idle database keeps its position, and the WAL before a backup may have expired since."""
+        earlier = [backup for backup in self.backups if backup["timestamp"]["stop"] < self.end.time]
+        return max(self.end.lsn // wal.SEGMENT, first_segment(earlier[-1] if earlier else self.backups[0]))
+
+    def update_status(self) -> None:
+        """Reports the period in which every second can be restored."""
+        begin = self.backups[0]["timestamp"]["stop"] + 1
+        self.end.gaps = [gap for gap in self.end.gaps if gap[1] > begin]
+        self.status["since"] = timestamp(self.end.gaps[-1][1] if self.end.gaps else begin)
+        if self.end.time:
+            self.status["until"] = timestamp(self.end.time)
+
+    def problem(self) -> str:
+        return self.backup_error or ("WAL is missing, and the new base backup is not complete" if self.has_gap else "")
+
+    def recent_gap(self) -> str:
+        if not self.end.gaps or time.time() > self.end.gaps[-1][1] + DAY:
+            return ""
+        first, last = map(timestamp, self.end.gaps[-1])
+        return f"the archive has lost WAL, so the time from {first} to {last} may not be restorable"
 
     def directory(self) -> str:
         version = (DATA / "PG_VERSION").read_text().strip()
@@ -120,9 +141,18 @@ class Archiver:
                 files = self.repository.files(f"{self.directory()}/{name[:16]}")
                 listings[name[:16]] = {file.partition("-")[0] for file in files if file.endswith(".zst")}
             if name not in listings[name[:16]]:
-                self.has_gap = not self.add(name)
+                if not self.add(name):
+                    return self.skip_gap(number)
             elif number == self.next_segment:
                 self.next_segment += 1
+
+    def skip_gap(self, lost_segment: int) -> None:
+        """Continues at the first backup that does not need the segment. Without one, a new backup is due."""
+        backup = next((backup for backup in self.backups if first_segment(backup) > lost_segment), None)
+        self.has_gap = not backup
+        if backup:
+            self.next_segment = first_segment(backup)
+            self.end.gaps.append([self.end.time, backup["timestamp"]["stop"] + 1])
 
     def add(self, name: str) -> bool:
         """Archives a file of pg_wal. Returns False if it is no longer there."""
@@ -137,7 +167,7 @@ class Archiver:
             log(f"added {name} to the archive")
             return True
         except FileNotFoundError:
-            log(f"the archive lacks {name}, so it needs a new base backup")
+            log(f"the archive lacks {name}, and so does this member")
             return False
         finally:
             copy.unlink(missing_ok=True)
@@ -148,11 +178,12 @@ class Archiver:
         sample = self.samples[0]
         if self.has_gap or not is_before(sample, self.next_segment):
             return
-        is_due = sample.lsn != self.written[1] or sample.time >= self.written[0] + END_SECONDS
+        is_due = sample.lsn != self.end.lsn or sample.time >= self.end.time + END_SECONDS
         if is_due and sample.time >= self.backups[-1]["timestamp"]["stop"] + 1:
-            self.repository.write_end(data_directory.stanza(), sample.time, sample.lsn)
-            self.written = (sample.time, sample.lsn)
-            self.status["until"] = timestamp(sample.time)
+            end = End(sample.time, sample.lsn, self.end.gaps)
+            self.repository.write_end(data_directory.stanza(), end)
+            self.end = end
+            self.update_status()
 
     def start_backup_if_due(self) -> None:
         def age(*types: str) -> float:
@@ -169,6 +200,10 @@ class Archiver:
         self.backup_error = str(backup.exception() or "")
         self.next_attempt = time.monotonic() + (RETRY_SECONDS if self.backup_error else 0)
         log(self.backup_error or "the backup is complete")
+
+
+def first_segment(backup: dict[str, Any]) -> int:
+    return data_directory.parse_lsn(backup["lsn"]["start"]) // wal.SEGMENT
 
 
 def is_before(sample: Sample, segment: int) -> bool:

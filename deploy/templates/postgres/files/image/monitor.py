@@ -147,13 +147,14 @@ class Monitor:
                 self.archiver = self.archiver or Archiver()
                 self.report.archive = self.archiver.status
                 self.archiver.step()
-                problem = self.archiver.backup_error
+                problem = self.archiver.problem()
             else:
                 self.archiver = self.report.archive = None
         except (Failure, OSError) as error:
             problem = str(error)
             raise
         finally:
+            self.report.set_problem("gap", self.archiver.recent_gap() if self.archiver else None)
             self.report.set_problem("archive", problem and f"archiving fails: {problem}", GRACE_SECONDS)
 
     def drill(self) -> None:

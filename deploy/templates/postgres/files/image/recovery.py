@@ -25,7 +25,7 @@ ARCHIVE_DELAY = 90
 
 
 class RestoreFailure(Failure):
-    """A failure after the download has begun, so that another attempt is expensive."""
+    """A failure after the download has begun."""
 
 
 class OutOfRange(Failure):
@@ -58,11 +58,12 @@ def plan(repository: Repository, target_text: str) -> Plan:
         begin = timestamp(backups[0][1]["timestamp"]["stop"] + 1)
         raise OutOfRange(f"the archive begins at {begin}. Choose a later time", 0)
     stanza, backup = earlier[-1]
-    end = repository.read_end(stanza) or {"time": backup["timestamp"]["stop"], "lsn": 0}
-    if target is not None and end["time"] < target:
-        raise OutOfRange(f"the archive ends at {timestamp(end['time'])}. If it does not advance, choose an earlier "
-                         "time", target + ARCHIVE_DELAY - time.time())
-    return Plan(repository, stanza, backup, target, end["lsn"])
+    end = repository.read_end(stanza)
+    until = end.time or backup["timestamp"]["stop"]
+    if target is not None and until < target:
+        raise OutOfRange(f"the archive ends at {timestamp(until)}. If it does not advance, choose an earlier time",
+                         target + ARCHIVE_DELAY - time.time())
+    return Plan(repository, stanza, backup, target, end.lsn)
 
 
 @contextlib.contextmanager
@@ -108,7 +109,7 @@ def recover(plan: Plan, directory: Path, servers: contextlib.ExitStack) -> None:
                                  "extract(epoch FROM pg_last_xact_replay_timestamp())", host=SOCKETS)[0]
         if lsn + PAGE_HEADER < plan.end_lsn:
             reached = timestamp(last_commit or plan.backup["timestamp"]["stop"])
-            raise Failure(f"the archive lacks the WAL after {reached}, or became unreachable")
+            raise Failure(f"the WAL after {reached} is missing or corrupt, or the archive became unreachable")
         if plan.target is not None and (last_commit or 0) > plan.target:
             raise Failure("the archive changed meanwhile")
     query("ALTER SYSTEM RESET restore_command", host=SOCKETS)

@@ -2,6 +2,7 @@
 import functools
 import json
 import re
+from dataclasses import asdict, dataclass, field
 from typing import Any
 from urllib.parse import urlsplit
 
@@ -11,6 +12,14 @@ from common import RUN, VOLUME, Failure, execute, variable, write
 
 RETENTION_DAYS = 7
 REQUEST_SECONDS = 60
+
+
+@dataclass
+class End:
+    """Up to this time and WAL position, the archive has all commits, except in the `gaps`: pairs of times."""
+    time: float = 0
+    lsn: int = 0
+    gaps: list[list[float]] = field(default_factory=list)
 
 
 class Repository:
@@ -70,14 +79,13 @@ class Repository:
     def files(self, *directory: str) -> list[str]:
         return self.run("repo-ls", *directory).split()
 
-    def read_end(self, stanza: str) -> dict[str, Any] | None:
-        """The `time` and the `lsn` up to which the archive is known to have all commits."""
+    def read_end(self, stanza: str) -> End:
         if f"{stanza}.end" not in self.files():
-            return None
-        return json.loads(self.run("repo-get", "--raw", f"{stanza}.end"))
+            return End()
+        return End(**json.loads(self.run("repo-get", "--raw", f"{stanza}.end")))
 
-    def write_end(self, stanza: str, time: float, lsn: int) -> None:
-        self.run("repo-put", "--raw", f"{stanza}.end", text=json.dumps({"time": time, "lsn": lsn}))
+    def write_end(self, stanza: str, end: End) -> None:
+        self.run("repo-put", "--raw", f"{stanza}.end", text=json.dumps(asdict(end)))
 
 
 def required(name: str) -> str:

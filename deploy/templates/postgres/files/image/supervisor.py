@@ -24,8 +24,6 @@ from monitor import GRACE_SECONDS, Monitor
 from report import Report
 from repository import Repository
 
-MAX_RESTORE_PAUSE = 900
-
 
 class Supervisor:
     def __init__(self) -> None:
@@ -64,7 +62,7 @@ class Supervisor:
         threading.Thread(target=server.serve_forever, daemon=True).start()
 
     def wait_for_admission(self) -> None:
-        restore_pause, logged = 10, ""
+        logged = ""
         while True:
             try:
                 admission.admit(self.set_note)
@@ -72,15 +70,13 @@ class Supervisor:
                 return
             except Failure as error:
                 # The exit fails the release, so that `app restore` does not wait in vain.
-                if isinstance(error, recovery.OutOfRange) and error.seconds <= 0:
+                is_final = isinstance(error, recovery.OutOfRange) and error.seconds <= 0
+                if is_final or isinstance(error, recovery.RestoreFailure):
                     raise
                 if str(error) != logged:
                     log(logged := str(error))
                 self.set_note(str(error))
                 self.report.set_problem("start", f"it cannot start: {error}", GRACE_SECONDS)
-                if isinstance(error, recovery.RestoreFailure):
-                    time.sleep(restore_pause)
-                    restore_pause = min(2 * restore_pause, MAX_RESTORE_PAUSE)
                 time.sleep(2)
 
     def set_note(self, note: str) -> None:
