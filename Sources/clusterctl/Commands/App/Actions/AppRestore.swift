@@ -16,6 +16,7 @@ enum AppRestore: Command {
                 "time", "WHEN",
                 "Restore up to a time, such as 10m (ago) or 2026-11-23T18:00:05Z (default the end of the archive)"),
             .repeated("set", "NAME=VALUE", "Variable that differs from that of STACK"),
+            .flag("force", "Try a time before the reported beginning of the archive, such as one before a gap"),
             .value("timeout", "DURATION", "How long to wait (default 1h)"),
             .flag("yes", short: "y", "Allow the ports and the access to nodes that the template requires"),
         ], notes: ["No application uses the new stack until you run 'clusterctl app switch'."],
@@ -36,7 +37,7 @@ enum AppRestore: Command {
         let time = try time(arguments, now: session.now)
         let source = try await Application(installedAs: arguments.positionals[0], session)
         let provider = try await Provider(source.name, with: .restore, session)
-        try await checkArchive(of: provider, reaches: time, session)
+        if !arguments.flag("force") { try await checkArchive(of: provider, reaches: time, session) }
         let settings = try await session.engine.settings(of: name)
         var variables = try await variables(of: source, provider, for: name, at: time, session)
         if try await session.engine.releases(of: name).areAttempts(toInstall: source.template) {
@@ -87,7 +88,7 @@ enum AppRestore: Command {
         else { return }
         throw Failure(
             "cannot restore \(provider.stack) to \(time): the archive begins at \(since)",
-            hint: "Choose a later time. 'clusterctl backup ls' shows the range.")
+            hint: "Choose a later time. 'clusterctl backup ls' shows the range. --force tries a time before a gap.")
     }
 
     /// The source's variables, without those that describe its own restore or that the template must generate again.

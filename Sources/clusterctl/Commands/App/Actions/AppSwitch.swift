@@ -11,7 +11,11 @@ enum AppSwitch: Command {
         positionals: [
             .init("FROM", "The stack with the current database"), .init("TO", "The stack with the new database"),
             .init("STACK", "The stacks to switch (default all deployed ones that are connected)", .any),
-        ], options: [.flag("yes", short: "y", "Do not ask for confirmation")],
+        ],
+        options: [
+            .flag("yes", short: "y", "Do not ask for confirmation"),
+            .flag("force", "Switch although FROM may still run on a node that is down"),
+        ],
         notes: [
             "FROM locks the stacks out before any of them gets the new address, so they never write to both. No data is copied.",
             "If the command is interrupted, repeat it. To switch back, swap FROM and TO.",
@@ -37,7 +41,7 @@ enum AppSwitch: Command {
             "Switch \(list) to \(target.stack)? Data that only \(source) has is not copied.", in: session)
         var new: [StackConnection] = []
         for connection in former { new.append(try await target.connect(connection)) }
-        try await fence(former.filter { $0.provider == source }, at: source, mayStop: named.isEmpty, session)
+        try await fence(former.filter { $0.provider == source }, at: source, mayStop: named.isEmpty, arguments, session)
         for connection in new {
             do { try await ClientStack(connection.client, session).add(connection, arguments) } catch {
                 session.console.warn(
@@ -58,9 +62,9 @@ enum AppSwitch: Command {
     /// Makes sure that the previous provider accepts no further write of these clients, not even after their rollback.
     ///
     /// - Parameter mayStop: whether a provider that cannot run the action is stopped, so that it does not return later.
-    private static func fence(_ connections: [StackConnection], at stack: String, mayStop: Bool, _ session: Session)
-        async throws
-    {
+    private static func fence(
+        _ connections: [StackConnection], at stack: String, mayStop: Bool, _ arguments: Arguments, _ session: Session
+    ) async throws {
         let services = try await session.engine.services(inStack: stack)
         guard !connections.isEmpty, !services.isEmpty else { return }
         let provider = try await Provider(stack, with: .disconnect, session)
@@ -73,9 +77,14 @@ enum AppSwitch: Command {
                 "\(stack) has no running leader, so it cannot lock these stacks out",
                 hint: "Run 'clusterctl stack stop \(stack)' first, or wait for its leader.")
         }
+        if !arguments.flag("force"), let node = try await provider.unreachableNodes().first {
+            throw Failure(
+                "\(stack) may still run on \(node), which is down, and accept writes of the tasks there",
+                hint: "Wait for the node, or switch it off and repeat the command with --force.")
+        }
         var stop = Arguments(path: StackStop.syntax.path)
         stop.positionals = [stack]
-        stop.values["detach"] = [""]
+        stop.values["detach"] = arguments.values["force"]
         try await StackStop.run(stop, in: session)
     }
 }

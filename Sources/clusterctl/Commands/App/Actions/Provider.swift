@@ -27,6 +27,7 @@ struct Provider {
     }
 
     private static let mostVariables = 16
+    private static let leaderInterval: Duration = .seconds(2)
 
     let stack: String
     let service: Service
@@ -97,16 +98,27 @@ struct Provider {
     /// The container of the leader, or of the first task if the service has no leader check; nil if none runs.
     func leader() async throws -> String? {
         let tasks = try await session.runningTasks(of: service)
-        guard service.spec.labels?[TaskChecks.leaderLabel] != nil else {
-            return tasks.first?.status.containerStatus?.containerID
-        }
         // The caller may lack the permission to list nodes. The newest claim counts then.
         let nodes = (try? await session.engine.nodes()) ?? []
+        guard service.spec.labels?[TaskChecks.leaderLabel] != nil else {
+            let down = nodes.filter { $0.status.state == .down }.map(\.id)
+            return tasks.first { !down.contains($0.nodeID ?? "") }?.status.containerStatus?.containerID
+        }
         let leader =
             nodes.isEmpty
             ? tasks.filter(\.hasValidClaim).max { $0.leadership?.term ?? 0 < $1.leadership?.term ?? 0 }
             : ClusterTask.leader(among: tasks) { id in nodes.first { $0.id == id }?.status }
         return leader?.status.containerStatus?.containerID
+    }
+
+    /// The names of the nodes that are down, and have not reported that their task of the service has stopped.
+    func unreachableNodes() async throws -> [String] {
+        let filter = EngineClient.filters(["service": [service.id]])
+        let tasks = try await session.engine.fetch([ClusterTask].self, ["tasks"], query: [filter])
+            .filter { !$0.status.state.isTerminal }
+        return ((try? await session.engine.nodes()) ?? [])
+            .filter { node in node.status.state != .ready && tasks.contains { $0.nodeID == node.id } }
+            .map(\.description.hostname)
     }
 
     /// Runs an action in a one-time task without the service's volumes.
@@ -130,13 +142,22 @@ struct Provider {
     }
 
     private func runInLeader(_ action: Action, _ input: [String: JSONValue]) async throws -> [UInt8] {
+        let (title, hint) = ("\(action.rawValue) of \(stack)", "Run 'clusterctl stack ps \(stack)' to see why.")
         guard let container = try await leader() else {
-            throw Failure(
-                "\(service.name ?? stack) has no running leader", hint: "Run 'clusterctl stack ps \(stack)' to see why."
-            )
+            throw Failure("\(service.name ?? stack) has no running leader", hint: hint)
         }
-        return try await session.output(
-            of: "\(action.rawValue) of \(stack)", running: command(action), in: container, input: Self.line(input))
+        return try await withThrowingTaskGroup(of: [UInt8].self) { group in
+            group.addTask {
+                try await session.output(of: title, running: command(action), in: container, input: Self.line(input))
+            }
+            // The connection to a node that is cut off stays open.
+            group.addTask {
+                repeat { try await Task.sleep(for: Self.leaderInterval) } while try await leader() == container
+                throw Failure("\(stack) has lost its leader during \(action.rawValue)", hint: "Repeat the command.")
+            }
+            defer { group.cancelAll() }
+            return try await group.next() ?? []
+        }
     }
 
     private func command(_ action: Action) throws -> [String] {
