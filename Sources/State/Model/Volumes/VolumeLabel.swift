@@ -49,9 +49,11 @@ extension ClusterTask {
     /// The name under which its slot is bound to volumes: `db.1`, or `agent.0` for a global service.
     public var slotName: String { "\(serviceName.lowercased()).\(slot ?? 0)" }
 
-    /// Whether its anonymous volumes pass to the next task of its slot, as they do with Docker Compose. Each run of a job gets new ones.
+    /// Whether its anonymous volumes pass to the next task of its slot, as they do with Docker Compose. Each run of a job or
+    /// of a one-time command gets new ones, which are removed with its container.
     public var passesAnonymousVolumes: Bool {
-        jobIteration == nil && (labels?[StackLabel.name] != nil || data?.keepsAnonymousVolumes == true)
+        jobIteration == nil && labels?[LifetimeLabel.command] == nil
+            && (labels?[StackLabel.name] != nil || data?.keepsAnonymousVolumes == true)
     }
 }
 
