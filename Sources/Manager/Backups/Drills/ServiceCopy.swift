@@ -34,9 +34,10 @@ package struct ServiceCopy {
             restartPolicy: original.taskTemplate.restartPolicy, placement: original.taskTemplate.placement)
         task.containerSpec?.mounts = mounts.isEmpty ? nil : mounts
         task.containerSpec?.labels = copiedLabels(from: original.taskTemplate.containerSpec?.labels)
-        // They have the passwords of another stack.
+        // They have the passwords and addresses of another stack.
         let connected = Set(original.connectedVariables.map(\.variable))
         task.containerSpec?.secrets?.removeAll { $0.file?.variable.map(connected.contains) == true }
+        task.containerSpec?.env?.removeAll { connected.contains(String($0.cut(byte: "=").before)) }
         var labels = copiedLabels(from: original.labels)
         if let group = original.group {
             labels[group.label] = main.flatMap { names[$0] }

@@ -93,11 +93,12 @@ enum StagingRules {
 }
 
 extension Snapshot {
-    /// The connection of a stack whose address is a part of one of the texts.
+    /// The connection of a stack whose password or address is a part of one of the texts.
     func connection(of stack: String, withAddressIn texts: [String]) -> StackConnection? {
         get(StackSettings.self, stack).flatMap { try? StackConnection.all(in: $0) }?.first { connection in
-            guard let address = connection.values[connection.variable ?? ""] else { return false }
-            return texts.contains { $0.cut(bytes: address).after != nil }
+            let password = connection.parts[connection.partName("PASSWORD")]
+            guard let secret = password ?? connection.values[connection.variable ?? ""] else { return false }
+            return texts.contains { $0.cut(bytes: secret).after != nil }
         }
     }
 }

@@ -22,6 +22,8 @@ package struct StackConnection: Codable, Sendable, Equatable {
     package var variables: [String] = []
     /// The services that get it, as the files name them. Nil for those that use one of its variables, or all if none does.
     package var services: [String]?
+    /// The services that get it only if `services` names them, such as the source of an import.
+    package var excluded: [String]?
     /// The current values of `variables`. They are stored as secret variables of their own.
     package var values: [String: String] = [:]
 
@@ -31,6 +33,41 @@ package struct StackConnection: Codable, Sendable, Equatable {
         self.name = name
         self.variable = variable
     }
+
+    /// The parts of the main variable's URL, such as `DATABASE_HOST`. Compose files can read them; no service gets them by itself.
+    ///
+    /// A URL without a password has none, because its secret may be in any part. Neither has one with escapes.
+    package var parts: [String: String] {
+        guard let url = values[variable ?? ""], !url.contains(byte: "%") else { return [:] }
+        let address = ConnectionAddress(url)
+        guard !address.password.isEmpty else { return [:] }
+        let all = [
+            partName("HOST"): address.host, partName("PORT"): address.port, partName("NAME"): address.name,
+            partName("USER"): address.user, partName("PASSWORD"): address.password,
+        ]
+        return all.filter { !$0.value.isEmpty && values[$0.key] == nil }
+    }
+
+    /// The variable for a part: `DATABASE_HOST` for `HOST` of `DATABASE_URL`.
+    package func partName(_ part: String) -> String {
+        let main = variable ?? ""
+        return "\(main.hasSuffix("_URL") ? String(main.dropLast("_URL".count)) : main)_\(part)"
+    }
+
+    /// The values that have a password. The other parts are too short to be recognized within a text.
+    package var secrets: [String] { values.values + [parts[partName("PASSWORD")]].compactMap(\.self) }
+
+    /// `values` and `parts` as variables of the stack.
+    package var storedVariables: [String: StackSettings.Variable] {
+        values.merging(parts) { own, _ in own }.mapValues { [secrets] value in
+            var variable = StackSettings.Variable(value, isSecret: secrets.contains(value))
+            variable.asVariable = variable.isSecret ? true : nil
+            return variable
+        }
+    }
+
+    /// The names of `variables` and `parts`; sorted.
+    package var storedNames: [String] { (variables + parts.keys).sorted() }
 
     /// The connections of a stack, with their values. A preview has none.
     package static func all(in settings: StackSettings) throws(ComposeError) -> [StackConnection] {
@@ -58,8 +95,9 @@ package struct StackConnection: Codable, Sendable, Equatable {
     ///
     /// - Returns: whether a service has joined the network.
     func apply(to all: inout [StackService]) -> Bool {
-        let named = all.filter { service in services?.contains(service.key) ?? isUsed(by: service.spec) }
-        let chosen = Set((named.isEmpty && services == nil ? all : named).map(\.name))
+        let eligible = all.filter { services?.contains($0.key) ?? (excluded?.contains($0.key) != true) }
+        let users = eligible.filter { isUsed(by: $0.spec) }
+        let chosen = Set((services != nil || users.isEmpty ? eligible : users).map(\.name))
         let mains = { (spec: ServiceSpec) -> [String] in spec.group?.mainNames(spec.labels) ?? [] }
         // The members of a group use the networks of their main service.
         let joining = chosen.union(all.filter { chosen.contains($0.name) }.flatMap { mains($0.spec) })
@@ -83,7 +121,7 @@ package struct StackConnection: Codable, Sendable, Equatable {
         return hasJoined
     }
 
-    /// Whether a service has one of the variables, or one of the values under another name.
+    /// Whether a service has one of the variables, or the password or the host under another name.
     private func isUsed(by spec: ServiceSpec) -> Bool {
         let container = spec.taskTemplate.containerSpec
         let secrets: [String] = (container?.secrets ?? []).compactMap(\.file?.variable)
@@ -92,7 +130,10 @@ package struct StackConnection: Codable, Sendable, Equatable {
         }
     }
 
-    private func hasValue(_ entry: String) -> Bool { values.values.contains { entry.cut(bytes: $0).after != nil } }
+    private func hasValue(_ entry: String) -> Bool {
+        secrets.contains { entry.cut(bytes: $0).after != nil }
+            || parts[partName("HOST")].map { ConnectionAddress.isNamed([$0], in: entry) } == true
+    }
 
     private func setValues(in spec: inout ServiceSpec) {
         guard !values.isEmpty else { return }
@@ -115,5 +156,6 @@ package struct StackConnection: Codable, Sendable, Equatable {
         case variable = "Variable"
         case variables = "Variables"
         case services = "Services"
+        case excluded = "Excluded"
     }
 }

@@ -45,7 +45,7 @@ extension Stack {
             notices += conversion.notices
         }
         let joined = sources.connections.filter { $0.apply(to: &found) }.map(\.network)
-        let hidden = sources.hiddenValues + sources.connections.flatMap(\.values.values)
+        let hidden = sources.hiddenValues + sources.connections.flatMap(\.secrets)
         for index in found.indices {
             found[index].position = index
             try files.hide(hidden, in: &found[index])

@@ -34,7 +34,7 @@ struct ProductionStack {
     }
 
     /// The names of the variables that `app connect` has set.
-    var connectedVariables: [String] { connections.flatMap(\.variables) + [StackConnection.listVariable] }
+    var connectedVariables: [String] { connections.flatMap(\.storedNames) + [StackConnection.listVariable] }
 
     /// The variables among the shared names. The other names are external secrets and configs.
     ///

@@ -16,10 +16,10 @@ import Testing
         connection.network = "pg_default"
         connection.variables = ["DATABASE_URL"]
         connection.services = services
-        return [
-            "DATABASE_URL": .init(Self.address, isSecret: true),
-            StackConnection.listVariable: .init(try StackConnection.text(of: [connection]), isSecret: false),
-        ]
+        connection.values = ["DATABASE_URL": Self.address]
+        var variables = connection.storedVariables
+        variables[StackConnection.listVariable] = .init(try StackConnection.text(of: [connection]), isSecret: false)
+        return variables
     }
 
     private func stack(_ services: String, _ variables: [String: StackSettings.Variable], isPreview: Bool = false)
@@ -60,6 +60,47 @@ import Testing
         let services = "web: {image: a}, job: {image: a}, alone: {image: a, network_mode: none}"
         #expect(joined(try stack(services, variables())) == ["job", "web"])
         #expect(joined(try stack(services, variables(services: ["job"]))) == ["job"])
+    }
+
+    @Test func partsAreReadByTheFilesAndOnlyThePasswordIsHidden() throws {
+        let services = """
+            web: {image: a, environment: {DB_HOST: "${DATABASE_HOST}", DB: "${DATABASE_NAME}", PASS: "${DATABASE_PASSWORD}"}}, \
+            cache: {image: a, environment: {TITLE: shop}}
+            """
+        let stack = try stack(services, variables())
+        #expect(joined(stack) == ["web"])
+        let web = stack.services.first { $0.key == "web" }?.spec.taskTemplate.containerSpec
+        #expect(web?.env?.sorted() == ["DB=shop", "DB_HOST=pg_db"])
+        #expect(web?.secrets?.compactMap(\.file?.variable).sorted() == ["DATABASE_URL", "PASS"])
+        #expect(stack.settings(naming: ["pg_db"], except: nil).sorted() == ["web (DATABASE_URL)", "web (DB_HOST)"])
+    }
+
+    @Test(arguments: ["https://store/token", "postgres://shop:a%2Fb@pg_db/shop"])
+    func addressWithoutAPlainPasswordHasNoParts(address: String) {
+        var connection = StackConnection(client: "shop", provider: "pg", name: "shop", variable: "DATABASE_URL")
+        connection.values = ["DATABASE_URL": address]
+        #expect(connection.parts.isEmpty)
+    }
+
+    @Test(arguments: [
+        ("DB_HOST=postgres", true), ("DB=postgres:5432", true), ("URL=postgres://a:b/c@postgres/shop?ssl=1", true),
+        ("URL=jdbc:postgresql://postgres/shop", true), ("DSN=user=a host=postgres", true), ("DB=postgres", false),
+        ("URL=postgres://postgres:b@other/postgres", false), ("DB_HOST=postgres.example.com", false),
+    ])
+    func hostIsFoundOnlyInAddresses(text: String, isNamed: Bool) {
+        #expect(ConnectionAddress.isNamed(["postgres"], in: text) == isNamed)
+    }
+
+    @Test func damagedAddressYieldsPiecesOfItself() {
+        var random = Seeded(1)
+        let pieces = ["/", "//", ":", "@", "?", "=", "db", "\u{301}", "é", " "]
+        for _ in 0..<2000 {
+            let text = (0..<8).map { _ in pieces.randomElement(using: &random) ?? "" }.joined()
+            let address = ConnectionAddress(text)
+            let parts = [address.user, address.password, address.host, address.port, address.name]
+            #expect(parts.joined().utf8.count <= text.utf8.count)
+            #expect(!ConnectionAddress.isNamed(["other"], in: text))
+        }
     }
 
     @Test func mainServiceJoinsTheNetworkForItsSidecar() throws {

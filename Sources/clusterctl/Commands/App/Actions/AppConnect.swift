@@ -32,5 +32,7 @@ enum AppConnect: Command {
         try await client.add(connection, arguments)
         session.console.line(
             "\(client.name) is connected to \(provider.stack), with \(connection.variables.joined(separator: ", "))")
+        let parts = connection.parts.keys.sorted().map { "${\($0)}" }
+        if !parts.isEmpty { session.console.line("Its Compose files can also read \(parts.joined(separator: ", "))") }
     }
 }

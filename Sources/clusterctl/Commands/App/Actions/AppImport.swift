@@ -15,12 +15,13 @@ enum AppImport: Command {
             .value("from-file", "FILE", "A file with the URL of the source database, or - for standard input"),
         ] + ClientStack.options + [
             .flag("replace", "Delete the existing data of the database in PROVIDER"),
+            .flag("force", "Import even if a service of STACK would still have the address of the source"),
             .flag("plan", "Only check the source, and estimate how long STACK will be stopped"),
             .flag("yes", short: "y", "Do not ask for confirmation"),
         ],
         notes: [
             "It stops the services of STACK, copies and compares the data, connects STACK, and starts it again. The source keeps its data.",
-            "If the copy fails, STACK starts again with its source.",
+            "If the copy or the start fails, STACK returns to its source, unless it has already written to PROVIDER.",
         ],
         examples: [
             .init("clusterctl app import postgres shop --from db", "Move the data of the service shop_db"),
@@ -37,6 +38,11 @@ enum AppImport: Command {
         guard arguments.flag("from") != arguments.flag("from-file") else {
             throw arguments.usage("give one of --from and --from-file")
         }
+        guard arguments.value("from")?.contains(where: ":@=".contains) != true else {
+            throw arguments.usage(
+                "--from takes a name, not a URL. Put the URL in a file for --from-file, which keeps its password out of the shell's history"
+            )
+        }
         let client = try await ClientStack(arguments.positionals[1], session)
         let provider = try await Provider(arguments.positionals[0], with: .importData, session)
         guard arguments.value("from") != provider.stack else { throw arguments.usage("--from names PROVIDER itself") }
@@ -44,7 +50,7 @@ enum AppImport: Command {
         guard try await !session.engine.releases(of: client.name).isEmpty || services.isEmpty else {
             throw try await StackReleases.lack(of: client.name, session)
         }
-        let current = try await client.connection(to: provider.stack, arguments)
+        var current = try await client.connection(to: provider.stack, arguments)
         // The stack may have written there, for example after an import whose client was interrupted.
         guard
             !arguments.flag("replace")
@@ -57,6 +63,13 @@ enum AppImport: Command {
                 hint: "If you want that, run 'clusterctl app disconnect \(provider.stack) \(client.name)' first.")
         }
         let source = try await ImportSource(arguments, of: current, session)
+        if let key = source.service?.spec.nameInStack {
+            current.excluded = Set((current.excluded ?? []) + [key]).sorted()
+        }
+        if !arguments.flag("force"), !services.isEmpty {
+            try await ImportCheck(source: source, connection: current, session: session)
+                .beforeCopy(to: provider, among: client.connections)
+        }
         var request = provider.request(for: current)
         request["Source"] = .object(source.description)
         request["Replace"] = .bool(arguments.flag("replace"))
@@ -71,43 +84,14 @@ enum AppImport: Command {
         try await arguments.confirm("Stop \(client.name) and move its data to \(provider.stack)?", in: session)
         let connection = try await provider.connect(current)
         try await client.confirmVariables(of: connection, arguments)
-        request["Step"] = .string("copy")
-        request["Variables"] = .object(connection.values.mapValues(JSONValue.string))
         let writers = services.filter { $0.id != source.service?.id && !$0.spec.isStopped }
-        do {
-            try await run(StackStop.self, on: writers, of: client.name, session)
-            _ = try await provider.runInNewTask(.importData, request, joining: source.networks)
-        } catch {
-            try? await run(StackStart.self, on: writers, of: client.name, session)
-            throw error
+        try await ImportMove(
+            client: client, provider: provider, source: source, connection: connection, request: request,
+            writers: writers, session: session
+        ).run(arguments)
+        if !arguments.flag("force"), !services.isEmpty {
+            try await ImportCheck(source: source, connection: connection, session: session).afterRelease()
         }
-        try await finish(connection, source, arguments, session)
-    }
-
-    private static func finish(
-        _ connection: StackConnection, _ source: ImportSource, _ arguments: Arguments, _ session: Session
-    ) async throws {
-        let stack = connection.client
-        do {
-            // A release starts a stack that is stopped as a whole, in the order of its dependencies.
-            try await run(StackStop.self, on: [source.service].compactMap(\.self), of: stack, session)
-            try await ClientStack(stack, session).add(connection, arguments)
-        } catch {
-            session.console.warn(
-                "The data is copied, but \(stack) does not use it yet. Correct the cause, run 'clusterctl stack start \(stack)', "
-                    + "and repeat this command with --replace")
-            throw error
-        }
-        session.console.line("\(stack) uses \(connection.provider) now. The source keeps its data until you remove it")
-    }
-
-    /// Runs `stack stop` or `stack start`, unless there are no services.
-    private static func run(_ command: any Command.Type, on services: [Service], of stack: String, _ session: Session)
-        async throws
-    {
-        guard !services.isEmpty else { return }
-        var arguments = Arguments(path: command.syntax.path)
-        arguments.positionals = [stack] + services.compactMap(\.name)
-        try await command.run(arguments, in: session)
+        session.console.line("\(client.name) uses \(provider.stack) now. The source keeps its data until you remove it")
     }
 }

@@ -37,8 +37,17 @@ enum AppSwitch: Command {
             former += own
         }
         let list = stacks.joined(separator: ", ")
+        var empty: [String] = []
+        for connection in former where try await target.lacksData(of: connection) {
+            session.console.warn(of: [
+                "\(target.stack) has no database \(connection.name), so \(connection.client) would start with an empty one. "
+                    + "To leave it with \(source), name only the other stacks"
+            ])
+            empty.append(connection.client)
+        }
+        let loss = empty.isEmpty ? "" : ", with an empty database for \(empty.joined(separator: ", "))"
         try await arguments.confirm(
-            "Switch \(list) to \(target.stack)? Data that only \(source) has is not copied.", in: session)
+            "Switch \(list) to \(target.stack)\(loss)? Data that only \(source) has is not copied.", in: session)
         var new: [StackConnection] = []
         for connection in former { new.append(try await target.connect(connection)) }
         try await fence(former.filter { $0.provider == source }, at: source, mayStop: named.isEmpty, arguments, session)

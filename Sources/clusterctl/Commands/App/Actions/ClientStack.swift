@@ -81,8 +81,8 @@ struct ClientStack {
 
     /// Asks before a connection overwrites variables that are not its own.
     func confirmVariables(of new: StackConnection, _ arguments: Arguments) async throws {
-        let own = connections.first { $0.variable == new.variable }?.variables ?? []
-        let taken = new.variables.filter { settings.variables[$0] != nil && !own.contains($0) }
+        let own = connections.first { $0.variable == new.variable }?.storedNames ?? []
+        let taken = new.storedNames.filter { settings.variables[$0] != nil && !own.contains($0) }
         guard !taken.isEmpty else { return }
         try await arguments.confirm("Replace \(taken.joined(separator: ", ")) of \(name)?", in: session)
     }
@@ -101,15 +101,35 @@ struct ClientStack {
         try await store(others + [connection], arguments)
     }
 
+    /// Stores the connection for the next release.
+    func storeWithoutRelease(_ connection: StackConnection) async throws {
+        let list = try StackConnection.text(
+            of: connections.filter { $0.variable != connection.variable } + [connection])
+        try await session.engine.editSettings(of: name) {
+            $0.variables.merge(connection.storedVariables) { $1 }
+            $0.variables[StackConnection.listVariable] = .init(list, isSecret: false)
+        }
+    }
+
+    /// Gives the variables of a connection the values that they had when this stack was read.
+    func restoreVariables(of connection: StackConnection) async throws {
+        try await session.engine.editSettings(of: name) { current in
+            for name in connection.storedNames { current.variables[name] = settings.variables[name] }
+        }
+    }
+
     /// Removes connections with their variables, and deploys that.
     func remove(_ removed: [StackConnection], _ arguments: Arguments) async throws {
         try await store(connections.filter { !removed.contains($0) }, arguments)
     }
 
     private func store(_ wanted: [StackConnection], _ given: Arguments) async throws {
-        var values = wanted.flatMap { connection in connection.values.map { (name: $0.key, value: $0.value) } }
-        if !wanted.isEmpty { values.append((StackConnection.listVariable, try StackConnection.text(of: wanted))) }
-        let former = connections.flatMap(\.values.keys) + [StackConnection.listVariable]
+        var variables = Dictionary(wanted.flatMap(\.storedVariables)) { $1 }
+        if !wanted.isEmpty {
+            variables[StackConnection.listVariable] = .init(try StackConnection.text(of: wanted), isSecret: false)
+        }
+        let values = variables.map { (name: $0.key, value: $0.value.value) }
+        let former = connections.flatMap(\.storedNames) + [StackConnection.listVariable]
         let removed = Set(former).subtracting(values.map(\.name)).filter { settings.variables[$0] != nil }
         let releases = try await session.engine.releases(of: name)
         var arguments = Arguments(path: given.path)
@@ -117,7 +137,8 @@ struct ClientStack {
         arguments.values["apply"] = releases.isEmpty ? nil : [""]
         try await VariableChange(
             stack: name, values: values.sorted { $0.name < $1.name }, removed: removed.sorted(), receivers: [],
-            path: \.variables, releases: releases, arguments: arguments, session: session, isForced: true
+            path: \.variables, releases: releases, arguments: arguments, session: session, isForced: true,
+            plain: Set(variables.filter { !$0.value.isSecret }.keys)
         ).run()
         for connection in connections where !wanted.contains(where: { $0.network == connection.network }) {
             // Only an administrator can revoke a grant, and the network may have been removed.

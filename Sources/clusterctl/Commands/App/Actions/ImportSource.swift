@@ -17,23 +17,31 @@ struct ImportSource {
     private(set) var networks: [String] = []
     /// The client's service that has the data; nil if it is elsewhere.
     private(set) var service: Service?
+    /// The names under which services reach it; the usual one first.
+    private(set) var hosts: [String] = []
 
     /// - Parameter current: the client's connection before the import.
     init(_ arguments: Arguments, of current: StackConnection, _ session: Session) async throws {
         guard let name = arguments.value("from") else {
             let bytes = try Upload(path: arguments.value("from-file") ?? "-").bytes(upTo: Limits.addressBytes)
             let lines = String(decoding: bytes, as: UTF8.self).lines
-            description["URL"] = .string(String(lines.first ?? "").trimmed)
+            let address = String(lines.first ?? "").trimmed
+            description["URL"] = .string(address)
+            hosts = [ConnectionAddress(address).host].filter { !$0.isEmpty }
             return
         }
         if name == current.provider, let address = current.values[current.variable ?? ""] {
             let provider = try await Provider(name, with: .connect, session)
             description["URL"] = .string(address)
+            hosts = current.values.values.map { ConnectionAddress($0).host }.sorted { $0.count < $1.count }
             networks = provider.service.spec.attachedNetworks.prefix(1).map(\.target)
             return
         }
         let found = try await StackServiceNames.choose([name], of: current.client, session)[0]
         service = found
+        let names =
+            [found.spec.nameInStack, found.name ?? ""] + found.spec.attachedNetworks.flatMap { $0.aliases ?? [] }
+        hosts = names + names.map { "tasks.\($0)" }
         networks = found.spec.attachedNetworks.map(\.target)
         description["Host"] = .string(found.name ?? "")
         description["Environment"] = .object(try await Self.environment(of: found.name ?? found.id, session))

@@ -26,6 +26,12 @@ struct Provider {
         enum CodingKeys: String, CodingKey { case variables = "Variables" }
     }
 
+    private struct Checked: Decodable {
+        let exists: Bool?
+
+        enum CodingKeys: String, CodingKey { case exists = "Exists" }
+    }
+
     private static let mostVariables = 16
     private static let leaderInterval: Duration = .seconds(2)
 
@@ -35,8 +41,14 @@ struct Provider {
 
     /// - Throws: `Failure` unless exactly one service of the stack has the action.
     init(_ stack: String, with action: Action, _ session: Session) async throws {
-        let services = try await StackServiceNames.load(stack, session).map(\.value)
-            .filter { $0.spec.labels?[action.rawValue] != nil }
+        let all = try await session.engine.services(inStack: stack)
+        guard !all.isEmpty else {
+            throw Failure(
+                "stack not found: \(stack)",
+                hint: "Run 'clusterctl stack ls' to list stacks. If it exists, you may lack access to it, "
+                    + "and an administrator can run this command.")
+        }
+        let services = all.filter { $0.spec.labels?[action.rawValue] != nil }
         guard services.count == 1 else {
             throw Failure(
                 "the stack \(stack) does not support this command",
@@ -78,6 +90,14 @@ struct Provider {
         connection.values = values
         connection.variables = values.keys.sorted()
         return connection
+    }
+
+    /// Whether `connect` would create an empty database.
+    func lacksData(of connection: StackConnection) async throws -> Bool {
+        var request = request(for: connection)
+        request["Step"] = .string("check")
+        let output = try await runInLeader(.connect, request)
+        return (try? JSON.decode(Checked.self, from: output))?.exists == false
     }
 
     /// Has the provider refuse the client's account and close its sessions.

@@ -18,6 +18,8 @@ struct VariableChange {
     let session: Session
     /// Whether it deploys even if the variables are stored already, which completes a command that was interrupted.
     var isForced = false
+    /// The names of the values that never become secrets, which would hide them wherever they occur.
+    var plain: Set<String> = []
 
     private var isReleased: Bool { !arguments.flag("previews") && !arguments.flag("no-release") }
     /// Whether the kept source of a stack from files gets the variables. Commits and templates are read again instead.
@@ -129,8 +131,7 @@ struct VariableChange {
                 settings[keyPath: path][name] ?? (releases.followTemplate ? TemplateProject.variable(name, value) : nil)
             var variable = StackSettings.Variable(value, isSecret: arguments.flag("secret") || former?.isSecret == true)
             variable.asVariable = arguments.flag("as-variable") ? true : former?.asVariable
-            // It has no password, and its value would be hidden wherever it occurs.
-            if name == StackConnection.listVariable { variable = .init(value, isSecret: false) }
+            if plain.contains(name) { variable = .init(value, isSecret: false) }
             // Files such as .env have many empty values, and a secret cannot be empty.
             settings[keyPath: path][name] =
                 value.isEmpty && arguments.flag("env-file") ? .init("", isSecret: false) : variable

@@ -27,9 +27,13 @@ def has_role(name: str) -> bool:
 def connect() -> None:
     request = read_input()
     name = request["Name"]
+    exists = bool(query("SELECT 1 FROM pg_database WHERE datname = %s", name))
+    if request.get("Step") == "check":
+        print(json.dumps({"Exists": exists}))
+        return
     password = secret(f"client {name}")[:32]
     query(f'{"ALTER" if has_role(name) else "CREATE"} ROLE "{name}" LOGIN PASSWORD %s', password)
-    if not query("SELECT 1 FROM pg_database WHERE datname = %s", name):
+    if not exists:
         query(f'CREATE DATABASE "{name}" OWNER "{name}"')
     query(f'REVOKE CONNECT, TEMPORARY ON DATABASE "{name}" FROM PUBLIC')
     hosts = {request["Variable"]: request["Host"],
