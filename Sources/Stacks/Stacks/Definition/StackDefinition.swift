@@ -53,7 +53,7 @@ package struct StackDefinition: Sendable {
         self.override = override
         // Like the override, connections always have the current values of their variables.
         overrideVariableNames = project.overrideVariableNames.union(
-            sources.connections.flatMap { $0.variables + [StackConnection.listVariable] })
+            sources.connections.flatMap { $0.storedNames + [StackConnection.listVariable] })
         variableNames = overrideVariableNames
         source = StackSource(
             project: kept.text, projectPaths: stack.relativeSources.keys.sorted(),
