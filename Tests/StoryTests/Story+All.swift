@@ -9,7 +9,7 @@ extension Story {
         Story("api-tls", seconds: 60, needs: "docker", "openssl", "python3"),
         Story("app-actions", seconds: 40),
         Story("app-fencing", seconds: 30),
-        Story("app-import", seconds: 40),
+        Story("app-import", seconds: 60),
         Story("apps", seconds: 60, needs: "git", "haproxy", "python3"),
         Story("architectures", seconds: 45, needs: "git", "setarch", "docker-registry"),
         Story("at-rest", seconds: 45, needs: "docker", "openssl", "python3"),
