@@ -30,7 +30,7 @@ enum CommandHints {
         "stack rollback": "stack undo",
         "stack edit": "patch, config edit, domains add, domains remove, route add, route rm",
         "stack run": "console, run detached, service run",
-        "service deploy": "deploy, create, service create, service run, service up",
+        "service deploy": "create, service create, service run, service up",
         "service ls": "ls, list, get, stack port",
         "service ps": "service status, service tasks, rollout status",
         "service scale": "stack scale, ps scale, dyno scale, service start, service scale --replicas",

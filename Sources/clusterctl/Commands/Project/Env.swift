@@ -22,14 +22,14 @@ enum Env: Command {
     static func run(_ given: Arguments, in session: Session) async throws {
         let action = given.positionals.first.map { CommandAliases.verbs[$0] ?? $0 } ?? "ls"
         let stack = try ProjectStack.name(given)
-        var arguments = given
-        arguments.positionals = [action, stack] + given.positionals.dropFirst()
+        var change = given
+        change.positionals = [action, stack] + given.positionals.dropFirst()
         // Before the first deployment, there is nothing to apply a change to.
         if ["set", "unset", "rm"].contains(action), !given.flag("no-release"), !given.flag("previews"),
             try await !session.engine.releases(of: stack).isEmpty
         {
-            arguments.values["apply"] = ["true"]
+            change.values["apply"] = ["true"]
         }
-        try await StackEnv.run(arguments, in: session)
+        try await StackEnv.run(change, in: session)
     }
 }

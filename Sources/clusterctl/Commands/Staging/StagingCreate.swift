@@ -37,23 +37,23 @@ enum StagingCreate: Command {
         }
         let name = given.value("name") ?? production.name + StagingStack.suffix
         try StackFileArguments.checkName(name)
-        var arguments = Arguments(path: given.path)
-        arguments.positionals = [name]
-        for option in ["compose-file", "profile"] { arguments.values[option] = given.values[option] }
-        if production.isPushed, !arguments.values.isEmpty {
+        var deploy = Arguments(path: given.path)
+        deploy.positionals = [name]
+        for option in ["compose-file", "profile"] { deploy.values[option] = given.values[option] }
+        if production.isPushed, !deploy.values.isEmpty {
             throw given.usage("\(production.name) is deployed from git, so --compose-file and --profile do not apply")
         }
         // A mistake in the files, or the wrong directory, must leave no record behind.
         if !production.isPushed, !given.values("compose-file").contains("-") {
-            _ = try StackFileArguments.projectForName(arguments)
+            _ = try StackFileArguments.projectForName(deploy)
         }
         try await store(name, of: production, given, session)
         try await connect(name, like: production, session)
         if production.isPushed { return try await StackRebuild.run(name, query: [], session) }
         // An image of that name from an earlier stack has no record of its variables.
-        arguments.values["build"] = [""]
-        arguments.values["stack"] = [name]
-        try await Deploy.run(arguments, in: session)
+        deploy.values["build"] = [""]
+        deploy.values["stack"] = [name]
+        try await Deploy.run(deploy, in: session)
         try await session.showAddresses(of: name)
     }
 
@@ -114,12 +114,12 @@ enum StagingCreate: Command {
                 ])
                 continue
             }
-            var arguments = Arguments(path: AppConnect.syntax.path)
-            arguments.positionals = [original.provider, name]
-            arguments.values["variable"] = [variable]
-            arguments.values["service"] = original.services
-            if original.name != production.name { arguments.values["database"] = ["\(name)-\(original.name)"] }
-            try await AppConnect.run(arguments, in: session)
+            var connect = Arguments(path: AppConnect.syntax.path)
+            connect.positionals = [original.provider, name]
+            connect.values["variable"] = [variable]
+            connect.values["service"] = original.services
+            if original.name != production.name { connect.values["database"] = ["\(name)-\(original.name)"] }
+            try await AppConnect.run(connect, in: session)
         }
     }
 }

@@ -71,7 +71,7 @@ import Testing
         #expect(cluster.listing.backups.first?.damage == .suspect)
         #expect(
             cluster.listing.warnings.contains {
-                $0.hasPrefix("old backups were not removed: /backups/volumes is damaged")
+                $0.hasPrefix("old backups were not removed: /backups/volumes is corrupt")
             })
         for _ in 0..<3 { try await cluster.run() }
         #expect(cluster.listing.backups.count == 5 && cluster.listing.backups.suffix(3).allSatisfy(\.isComplete))

@@ -25,7 +25,9 @@ import Testing
             ("task-1", TaskState.failed), ("task-2", .failed), ("exited", .complete), ("stopped", .shutdown),
         ] {
             world.cluster.time.advance(by: .seconds(1))
-            try await world.end(id, as: state, code: state == .failed ? 1 : 0)
+            try await world.end(id, as: state, code: state == .failed ? 1 : 0) {
+                $0.spec.restartPolicy = RestartPolicy(condition: .any, maxAttempts: 0)
+            }
         }
         let policy = AccessPolicy(rules: [.init(kind: .any, access: .read, labels: ["team=blue"])])
         try await world.cluster.write {
