@@ -24,7 +24,7 @@ enum StackServiceEdit {
             order: order, edit: edit)
     }
 
-    /// The same for the services with these names in the stack's files; for all if there are none.
+    /// Edits the services that have these names in the stack's files, or all services if no name is given.
     static func run(
         _ names: ArraySlice<String> = [], of stack: String, _ session: Session, verb: String, wakes: Bool = false,
         order: DependentsFirst? = nil, edit: (inout ServiceSpec) -> Void
