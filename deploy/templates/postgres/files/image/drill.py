@@ -13,6 +13,7 @@ KEY = "drill"
 DIRECTORY = VOLUME / "drill"
 INTERVAL_SECONDS = 7 * 86_400
 RETRY_SECONDS = 3600
+SECOND_ATTEMPT_SECONDS = 60
 
 
 def last() -> dict[str, Any] | None:
@@ -25,13 +26,24 @@ def run_if_due() -> None:
         pause = INTERVAL_SECONDS if previous["passed"] else RETRY_SECONDS
         if time.time() < parse_timestamp(previous["time"]) + pause:
             return
-    result: dict[str, Any] = {"passed": True}
+    error = attempt()
+    # A restart of the archive's server must not raise an alert.
+    if error and (not previous or previous["passed"]):
+        log(f"the drill failed, and is repeated: {error}")
+        time.sleep(SECOND_ATTEMPT_SECONDS)
+        error = attempt()
+    log(f"the drill failed: {error}" if error else "the drill passed")
+    result: dict[str, Any] = {"passed": False, "error": error[:300]} if error else {"passed": True}
+    peers.key_request("PUT", KEY, {**result, "time": timestamp(time.time())})
+
+
+def attempt() -> str | None:
+    """Returns the error, or None if the drill passes."""
     try:
         with recovery.restored(recovery.plan(Repository.own(), ""), DIRECTORY):
             execute("pg_dumpall", "--host", recovery.SOCKETS, "--username", ROLE, "--no-sync", "--file=/dev/null")
+        return None
     except (Failure, OSError) as error:
-        result = {"passed": False, "error": str(error)[:300]}
+        return str(error)
     finally:
         clear(DIRECTORY)
-    log("the drill passed" if result["passed"] else f"the drill failed: {result['error']}")
-    peers.key_request("PUT", KEY, result | {"time": timestamp(time.time())})
