@@ -38,7 +38,7 @@ struct ScalePolicyTests {
         (["metric": "http://:80/#x", "metric.target": "-1", "max": "3"], "martlet.scale.metric.target"),
         (["metric.target": "1", "max": "3", "schedule": "@daily=1"], "needs the label martlet.scale.metric"),
         (["schedule": "@daily"], "'@daily' must be a time and a number"), (["schedule": ";"], "1 to 32 entries"),
-        (["schedule": "61 * * * * = 3"], "no minute"), (["schedule": "@daily=-3"], "a number of replicas"),
+        (["schedule": "61 * * * * = 3"], "not a valid minute"), (["schedule": "@daily=-3"], "a number of replicas"),
         (["schedule": "@daily=1", "schedule.timezone": "Europe/Nowhere"], "martlet.scale.schedule.timezone"),
         (["schedule": "@daily=1", "min": "5", "max": "3"], "must not be greater"),
         (["schedule": "@daily=1", "max": "many"], "must be a number of replicas, not 'many'"),
