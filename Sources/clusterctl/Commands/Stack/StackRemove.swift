@@ -25,12 +25,12 @@ enum StackRemove: Command {
             .flag("plan", "List what would be removed, without removing anything"),
             .flag(
                 "yes", short: "y",
-                "Do not ask about volumes, variables, shared networks or the stack of the current directory, or after a failed rollback with data"
+                "Do not ask about volumes, variables or the stack of the current directory, or after a failed rollback with data"
             ),
         ],
         notes: [
             "A service is removed after those that depend on it have stopped, and global services last.",
-            "A stack cannot be removed while 'clusterctl app connect' connects another one to it. If other services only share a network with it, the command asks, and keeps that network.",
+            "A stack cannot be removed while 'clusterctl app connect' connects another one to it. If other services only share a network with it, the command names them, and keeps that network.",
             "Without --volumes, volumes and keys stay, because they may hold data. Only those of a preview are removed.",
             "--volumes keeps bind mounts, external volumes, network shares, and volumes that other services use. Backups are kept too.",
             "The variables stay until the stack's volumes and directories are deleted, because they may be the passwords of that data. The next deployment reuses them.",
@@ -58,7 +58,7 @@ enum StackRemove: Command {
                 ])
             }
             guard !arguments.flag("plan") else { return try await showPlan(for: stack, arguments, session) }
-            if arguments.positionals.isEmpty || losesPasswords || dependents.hazard != nil {
+            if arguments.positionals.isEmpty || losesPasswords {
                 try await arguments.confirm("Remove the stack \(stack)?", in: session)
             }
             if !arguments.flag("volumes") {
