@@ -87,7 +87,7 @@ class LoginTest(case.PageTest):
         self.dialog.get_by_label("Name", exact=True).fill("rob")
         self.dialog.get_by_label("Role").select_option("deployer")
         self.dialog.get_by_label("Only these stacks").fill("shop")
-        expect(self.dialog.locator("[aria-busy=false]")).to_contain_text("only for shop")
+        expect(self.dialog.locator("[aria-busy=false]")).to_contain_text("only to shop")
         self.dialog.get_by_role("button", name="Invite").click()
         link = self.dialog.get_by_text("#invitation=").inner_text()
         self.dialog.get_by_role("button", name="Close").click()
