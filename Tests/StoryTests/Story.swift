@@ -8,7 +8,8 @@ struct Story: Sendable {
     /// The folder of the build that this test program belongs to.
     private static let programs = URL(fileURLWithPath: "/proc/self/exe").resolvingSymlinksInPath()
         .deletingLastPathComponent().path
-    private static let limit: Duration = .seconds(580)
+    /// After this time a story gets SIGTERM, and prints where it was. It has another minute to take its hosts down.
+    private static let limitSeconds = 480
 
     let name: String
     /// About how long it takes beside the other stories.
@@ -54,11 +55,11 @@ struct Story: Sendable {
         ]) { $1 }
         func run(_ script: String) async throws -> ChildProcess.Output {
             // tini adopts the daemons and containers, so that their time counts too.
-            let timed = #"TIMEFORMAT='%U %S'; time tini -s -- bash "$0""#
+            let timed = #"TIMEFORMAT='%U %S'; time tini -s -- timeout \#(Self.limitSeconds) bash "$0""#
             var command = ChildProcess.Command(
                 "/bin/bash", ["-c", timed, Self.repository + "/" + script], environment: environment)
             command.isSessionLeader = true
-            return try await ChildProcess.run(command, timeout: Self.limit, loop: loop)
+            return try await ChildProcess.run(command, timeout: .seconds(Self.limitSeconds + 60), loop: loop)
         }
         let output = try await run(script)
         if let cleanup { _ = try await run(cleanup) }
