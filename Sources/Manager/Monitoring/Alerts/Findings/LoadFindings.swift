@@ -56,7 +56,7 @@ struct LoadFindings {
         let (what, size) =
             switch kind {
             case .memoryFull: ("its memory", Double(resources.memoryBytes ?? 0))
-            case .cpuFull: ("its processors", Double(resources.nanoCPUs ?? 0) / 1e6)
+            case .cpuFull: ("its CPUs", Double(resources.nanoCPUs ?? 0) / 1e6)
             default: ("the disk of its data directory", 100.0)
             }
         return Alert(
