@@ -19,7 +19,12 @@ extension Dispatcher {
     }
 
     /// Has a node open a connection for requests about its containers: a manager cannot connect to a worker.
+    ///
+    /// Right after an election, it waits for the node to register.
     package func callContainers(of nodeID: String) async throws {
+        while sessions[nodeID] == nil, liveness.isNewTerm(at: clock.monotonic) {
+            try await clock.pause(for: .milliseconds(50))
+        }
         guard let session = sessions[nodeID] else {
             throw HTTPError(.serviceUnavailable, "node \(nodeID) is not connected to the leader")
         }

@@ -22,6 +22,8 @@ struct Liveness {
     /// Added to the grace of a node that has never registered. It has to start its agent, and while many nodes join, its connection may
     /// wait 20 s for a handshake (`HandshakeQueue`). It has no tasks that wait for a replacement.
     static let joinGrace: Duration = .seconds(30)
+    /// How long a healthy node takes at most to register with a new leader, once it has noticed the loss of the previous one.
+    private static let returnTime: Duration = .seconds(3)
 
     /// The result of one check.
     struct Findings {
@@ -137,6 +139,9 @@ struct Liveness {
     mutating func isAwaitingNodes(at now: Duration) -> Bool {
         !awaited.isEmpty && time.read(now) - begin <= DispatchLimits.newLeaderGrace(heartbeat: period)
     }
+
+    /// Whether the term is so new that even a healthy node may not have registered yet.
+    mutating func isNewTerm(at now: Duration) -> Bool { time.read(now) - begin < Self.returnTime }
 
     func hasHeard(of nodeID: String) -> Bool { words[nodeID]?.isHeard == true }
 

@@ -32,6 +32,9 @@ extension NodeStatus {
     /// Whether the node was ready and is expected back soon: the leader has changed, or its daemon restarts.
     package var isDoubted: Bool { awaitsDaemon || state == .unknown && reason == .leaderChanged }
 
+    /// Whether the node is ready, or was so until the leader changed. A request to it waits for its registration.
+    package var mayTakeRequests: Bool { state == .ready || state == .unknown && reason == .leaderChanged }
+
     /// Whether the node counts as down while its host answers probes, so that its tasks probably still run.
     package var isDownWithLiveHost: Bool { state == .down && reason == .daemonSilent }
 }

@@ -17,7 +17,7 @@ struct SourceRelay {
     /// The managers that are up and have this `DispatchLevel`.
     func managers(at level: Int) -> [HTTPClient] {
         api.snapshot.all(Node.self) {
-            $0.currentRole == .manager && $0.status.state == .ready && $0.reaches(dispatchLevel: level)
+            $0.currentRole == .manager && $0.status.mayTakeRequests && $0.reaches(dispatchLevel: level)
         }
         .compactMap { api.nodeClient?($0.id, $0.description.hostname) }
     }

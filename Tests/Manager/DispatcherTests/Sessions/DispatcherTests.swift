@@ -133,6 +133,16 @@ import Testing
         }
     }
 
+    @Test func requestAfterAnElectionWaitsForItsNode() async throws {
+        try await withDispatcher { _, dispatcher in
+            async let call: Void = dispatcher.callContainers(of: "n1")
+            let link = connect(dispatcher, "n1")
+            link.register("n1", features: .current)
+            try await call
+            #expect(await link.hear { if case .callContainers = $0 { true } else { nil } } == true)
+        }
+    }
+
     @Test func aNodeOfNoClusterIsRefused() async throws {
         try await withDispatcher { _, dispatcher in
             let link = connect(dispatcher, "stranger")
