@@ -48,6 +48,15 @@ struct MountPlanTests {
         #expect(MountPlan.warnings(mounts).isEmpty)
     }
 
+    @Test(arguments: ["/data/", "//data", "/data/."])
+    func serviceMountReplacesImageVolumeHoweverItsPathIsWritten(target: String) throws {
+        let asked = [ContainerMount(type: "volume", source: "mine", target: target)]
+        var plan = self.plan(image: ["/data"])
+        #expect(try plan.mounts(asked: asked).map(\.source) == ["mine"])
+        plan.ownedTargets = ["/data"]
+        #expect(try plan.mounts(asked: asked).map(\.source) == ["mine", "made"], "earlier tasks have their data there")
+    }
+
     @Test("two mounts at one place are refused")
     func duplicates() throws {
         let mounts = [try MountText.parse("one:/x"), try MountText.parse("two:/x/")]

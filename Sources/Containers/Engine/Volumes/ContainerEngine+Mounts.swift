@@ -21,8 +21,10 @@ extension ContainerEngine {
             inherited += MountPlan.inherited(other.specification.mounts, isReadOnly: mode.isReadOnly)
         }
         let declared = image.execution?.volumes.map { Array($0.keys) } ?? []
-        let plan = MountPlan(imageVolumes: declared, imageVolumeUse: specification.imageVolumeUse, inherited: inherited)
-        { [volumes] target in
+        let plan = MountPlan(
+            imageVolumes: declared, imageVolumeUse: specification.imageVolumeUse, inherited: inherited,
+            ownedTargets: specification.volumeOwner.map(volumes.targets(ownedBy:)) ?? []
+        ) { [volumes] target in
             specification.volumeOwner.map { volumes.name(ownedBy: $0, at: target) } ?? Identifier.randomHex(bytes: 32)
         }
         let runtime = try runtimes.wanted(by: specification)

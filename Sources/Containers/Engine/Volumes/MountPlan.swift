@@ -9,6 +9,8 @@ struct MountPlan {
     var imageVolumeUse: VolumeUse?
     /// Mounts of other containers (`--volumes-from`).
     var inherited: [ContainerMount]
+    /// The targets at which previous containers of the same owner have left an anonymous volume.
+    var ownedTargets: [String] = []
     /// Names an anonymous volume, given its target.
     var makeName: (_ target: String) -> String
 
@@ -36,10 +38,17 @@ struct MountPlan {
             (mount.origin, mount.volume) = (.image, imageVolumeUse)
             anonymous.append(mount)
         }
-        for mount in anonymous where !result.contains(where: { $0.target.hasSameBytes(as: mount.target) }) {
+        for mount in anonymous where !result.contains(where: { replaces($0, anonymousAt: mount.target) }) {
             result.append(named(mount))
         }
         return result
+    }
+
+    /// The mounts of services have their target as it was written, such as `/data/`. Up to version 0.5.0, an image's volume at `/data`
+    /// hid such a mount. If that volume exists, it has the data, and so it stays on top.
+    private func replaces(_ mount: ContainerMount, anonymousAt target: String) -> Bool {
+        let isOwned = ownedTargets.contains { $0.hasSameBytes(as: target) }
+        return (isOwned ? mount.target : MountText.clean(mount.target)).hasSameBytes(as: target)
     }
 
     private func named(_ mount: ContainerMount) -> ContainerMount {

@@ -17,6 +17,10 @@ extension VolumeStore {
         all.first { $0.owner == owner && $0.labels[Volume.targetLabel]?.hasSameBytes(as: target) == true }
     }
 
+    func targets(ownedBy owner: String) -> [String] {
+        all.filter { $0.owner == owner }.compactMap { $0.labels[Volume.targetLabel] }
+    }
+
     /// The name of the owner's volume for a target.
     func name(ownedBy owner: String, at target: String) -> String {
         volume(ownedBy: owner, at: target)?.name ?? NodeVolume(ownedBy: owner, at: target).name
