@@ -20,6 +20,7 @@ services:
       RESTORE_STACK: ${RESTORE_STACK:-}
       RESTORE_ARCHIVE_ID: ${RESTORE_archive_id:-}
       RESTORE_TIME: ${RESTORE_TIME:-}
+      RESTORE_ATTEMPT: ${RESTORE_ATTEMPT:-}
     # A node runs at most one member, so each member has its own volume.
     volumes:
       - data:/var/lib/postgresql/data

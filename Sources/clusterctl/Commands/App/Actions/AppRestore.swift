@@ -40,7 +40,8 @@ enum AppRestore: Command {
         if !arguments.flag("force") { try await checkArchive(of: provider, reaches: time, session) }
         let settings = try await session.engine.settings(of: name)
         var variables = try await variables(of: source, provider, for: name, at: time, session)
-        if try await session.engine.releases(of: name).areAttempts(toInstall: source.template) {
+        let releases = try await session.engine.releases(of: name)
+        if releases.areAttempts(toInstall: source.template) {
             let stored = settings.stack.variables
             guard ["STACK", "TIME"].allSatisfy({ stored[prefix + $0] == variables[prefix + $0] }) else {
                 let former = stored[prefix + "TIME"]?.value ?? ""
@@ -49,6 +50,10 @@ enum AppRestore: Command {
                     hint: "Choose another name, or remove it with 'clusterctl stack rm --volumes \(name)'.")
             }
             variables = stored
+            // A restore that is still running must not start again.
+            if let last = releases.last, last.state == .failed {
+                variables[prefix + "ATTEMPT"] = .init("\(last.number + 1)", isSecret: false)
+            }
         } else {
             try await checkIsUnused(name, session)
         }

@@ -14,8 +14,6 @@ from repository import Repository
 
 # Unlike Patroni's keys, this one is in the cluster's backups.
 CREATED_KEY = "created"
-# The messages of the last failed restores, one per line.
-RESTORE_FAILURES = VOLUME / "restore-failures"
 # A release fails with the third failure of a task.
 QUICK_RESTORES = 3
 RESTORE_PAUSE_SECONDS = 3600
@@ -68,14 +66,16 @@ def create_or_restore(is_initialized: bool, set_note: Callable[[str], None]) -> 
 def restore(set_note: Callable[[str], None]) -> None:
     """Each failure ends the task. Since every attempt downloads the database, later tasks wait before they try."""
     plan = recovery.plan(Repository.source(), variable("RESTORE_TIME"))
-    failures = RESTORE_FAILURES.read_text().splitlines() if RESTORE_FAILURES.exists() else []
-    if len(failures) >= QUICK_RESTORES and time.time() < RESTORE_FAILURES.stat().st_mtime + RESTORE_PAUSE_SECONDS:
+    # The messages of the last failed restores, one per line. A repeated `app restore` starts a new file.
+    file = VOLUME / f"restore-failures{variable('RESTORE_ATTEMPT')}"
+    failures = file.read_text().splitlines() if file.exists() else []
+    if len(failures) >= QUICK_RESTORES and time.time() < file.stat().st_mtime + RESTORE_PAUSE_SECONDS:
         raise Failure(failures[-1])
     set_note("restoring from the archive")
     try:
         with recovery.restored(plan, data_directory.NEW):
             log("the restore is complete")
     except recovery.RestoreFailure as error:
-        write(RESTORE_FAILURES, "\n".join([*failures, str(error)][-QUICK_RESTORES:]))
+        write(file, "\n".join([*failures, str(error)][-QUICK_RESTORES:]))
         raise
     data_directory.adopt_as_new_database()

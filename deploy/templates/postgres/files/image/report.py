@@ -21,5 +21,7 @@ class Report:
     def content(self) -> dict[str, Any]:
         problems = [{"id": name, "text": text[:300], "critical": name == "start"}
                     for name, (text, start) in self.problems.copy().items() if start <= time.monotonic()]
-        fields = {"note": self.note[:80], "problems": problems, "archive": self.archive, "drill": self.drill}
+        is_repeated = any(self.note[:80] in str(problem["text"]) for problem in problems)
+        note = None if is_repeated else self.note[:80]
+        fields = {"note": note, "problems": problems, "archive": self.archive, "drill": self.drill}
         return {name: value for name, value in fields.items() if value}
