@@ -66,8 +66,9 @@ enum StackRollback: Command {
         let present = check.state.services(of: stack)
         if !arguments.flag("with-data") { remarks = notes(on: release, over: present.map(\.spec)) }
         session.console.warn(of: check.changes.warnings + release.keptProtections)
-        let hazards = await session.engine.hazards(
+        var hazards = await session.engine.hazards(
             of: release, over: present, returnsData: arguments.flag("with-data"))
+        hazards += lostConnections(by: release, over: present.map(\.spec))
         guard !arguments.flag("plan") else {
             let commit = release.shortCommit.map { ", commit \($0)" } ?? ""
             let lines =
@@ -92,6 +93,16 @@ enum StackRollback: Command {
         // Nodes compare the volumes with the images when the tasks start.
         guard !arguments.flag("detach") else { return }
         session.console.warn(of: await OutdatedVolumes.omissions(of: release.stack, session.engine).map(\.description))
+    }
+
+    /// The hazards of a return to the time before `app connect`, `app import` or `app switch`.
+    private static func lostConnections(by release: ReleaseSpec, over present: [ServiceSpec]) -> [String] {
+        let providers = { (specs: [ServiceSpec]) in Set(specs.flatMap(\.connectedVariables).map(\.provider)) }
+        let stack = release.stack.name
+        return providers(present).subtracting(providers(release.stack.services.map(\.spec))).sorted().map {
+            "\(stack) stops using \($0), which has its current data. A previous database may be read-only or locked. "
+                + "To keep \($0), deploy the earlier code instead"
+        }
     }
 
     private static func notes(on plan: DataRollbackSummary) -> [String] {
