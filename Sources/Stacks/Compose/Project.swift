@@ -78,6 +78,12 @@ public struct Project: Sendable {
             inputs.variables[name] = outer(name)
             return inputs.variables[name]
         }
+        if let outer = sources.storedVariable {
+            sources.storedVariable = { name in
+                asked.insert(name)
+                return outer(name)
+            }
+        }
         sources.read = { [outer = sources.read] path, limit in
             let bytes = try outer(path, limit)
             if let bytes { inputs.files[path] = Base64Bytes(bytes) } else { inputs.absentFiles.append(path) }

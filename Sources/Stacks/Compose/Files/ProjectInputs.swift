@@ -104,6 +104,7 @@ public struct ProjectInputs: Codable, Sendable, Equatable {
             guard absentFiles.contains(path) else { throw ComposeError("the managers do not have it", at: nil) }
             return nil
         }
+        sources.storedVariable = { stored[$0] }
         sources.variablesInPlaceOf = { replacedFiles.contains($0) ? stored : nil }
         return try Project(request, from: sources)
     }

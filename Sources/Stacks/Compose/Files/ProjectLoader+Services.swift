@@ -75,9 +75,9 @@ extension ProjectLoader {
         for (name, var service) in named.entries {
             guard var settings = service.fields else { continue }
             let own = service["environment"]
-            var environment = try values(of: service["env_file"], isIgnored: ignoresEnvFiles) {
-                variable($0) ?? own?[$0]?.text
-            }
+            var environment = try values(
+                of: service["env_file"], isIgnored: ignoresEnvFiles, overriding: scope.folders.resolve(".env")
+            ) { variable($0) ?? own?[$0]?.text }
             for (key, value) in own?.fields?.entries ?? [] {
                 environment[key] = value.isNull ? variable(key).map { Setting($0, at: value.place) } ?? value : value
             }
@@ -109,15 +109,18 @@ extension ProjectLoader {
     /// - Parameters:
     ///   - alone: the value of a name without one. By default it is that of the variable, and the name is skipped if there is none.
     ///   - isIgnored: whether the stack's variables replace each file that `stagingFile` does not name.
+    ///   - overridden: the path of the file whose values give way to stored variables.
     private mutating func values(
-        of files: Setting?, alone: String? = nil, isIgnored: Bool = false, _ variable: @escaping (String) -> String?
+        of files: Setting?, alone: String? = nil, isIgnored: Bool = false, overriding overridden: String? = nil,
+        _ variable: @escaping (String) -> String?
     ) throws(ComposeError) -> Fields {
         var fields = Fields()
         var earlier: [String: String] = [:]
         for file in files?.list ?? [] {
             let isRead = !isIgnored || file.place.file == stagingFile.map(sources.shown)
+            let stored = isRead && (file.text ?? file["path"]?.text) == overridden ? sources.storedVariable : nil
             for entry in isRead ? try entries(of: file, earlier: earlier, variable) : variables(inPlaceOf: file) ?? [] {
-                guard let value = entry.value ?? alone ?? variable(entry.name) else { continue }
+                guard let value = stored?(entry.name) ?? entry.value ?? alone ?? variable(entry.name) else { continue }
                 let setting = Setting(value, at: entry.place)
                 try count(setting, at: file.place)
                 fields[entry.name] = setting

@@ -15,6 +15,8 @@ public struct ProjectSources {
     public var sharesDigests = false
     /// For the lines of a generated Compose file, the places that messages name instead.
     public var origins: [Place: Place] = [:]
+    /// Finds a variable that the cluster stores for the stack. It replaces the line of the project's `.env`, where that is an `env_file`.
+    public var storedVariable: ((String) -> String?)?
     /// Returns the variables that replace a required `env_file` which does not exist; nil makes that an error.
     public var variablesInPlaceOf: (_ path: String) -> [String: String]? = { _ in nil }
 
@@ -25,6 +27,11 @@ public struct ProjectSources {
         self.folder = folder
         self.variable = variable
         self.read = read
+    }
+
+    /// Whether a file has a name such as `.env` or `.env.production`. These are usually not committed.
+    package static func isLocalEnvFile(_ path: String) -> Bool {
+        path.split(byte: "/").last.map { $0 == ".env" || $0.hasPrefix(bytes: ".env.") } ?? false
     }
 
     /// - Throws: `ComposeError` that names the file and the line that names it.

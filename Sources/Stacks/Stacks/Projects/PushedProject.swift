@@ -43,9 +43,7 @@ package struct PushedProject {
         sources.origins = origins
         var replaced: Set<String> = []
         sources.variablesInPlaceOf = { path in
-            guard let file = path.split(byte: "/").last, file == ".env" || file.hasPrefix(bytes: ".env.") else {
-                return nil
-            }
+            guard ProjectSources.isLocalEnvFile(path), let file = path.split(byte: "/").last else { return nil }
             replaced.insert(String(file))
             return variables.mapValues(\.value)
         }

@@ -42,10 +42,11 @@ enum StackFileArguments {
 
     /// - Parameters:
     ///   - staging: the variables of a staging stack, which replace the project's env files; nil for other stacks.
+    ///   - fallback: the variables that replace a missing `.env`; nil makes that an error.
     ///   - stored: finds a variable of the stack. The environment takes precedence over it.
     static func project(
         _ arguments: Arguments, name: String?, skipsEnvFiles: Bool = false, staging: [String: String]? = nil,
-        stored: @escaping (String) -> String? = { _ in nil }
+        fallback: [String: String]? = nil, stored: @escaping (String) -> String? = { _ in nil }
     ) throws -> (Project, ProjectSources) {
         let folder = try currentFolder()
         var request = Project.Request(files: arguments.values("compose-file"), name: name)
@@ -62,6 +63,8 @@ enum StackFileArguments {
             if path.hasSuffix("/.env"), Files.isDirectory(path) { return nil }
             return Files.exists(path) ? try Files.read(path, limit: limit) : nil
         }
+        sources.storedVariable = stored
+        sources.variablesInPlaceOf = { ProjectSources.isLocalEnvFile($0) ? fallback : nil }
         if let staging {
             request.isStaging = true
             request.ignoresEnvFiles = true
@@ -113,7 +116,9 @@ enum StackFileArguments {
             }
         }
         let staging = settings?.stack.staging.map { _ in variables.mapValues(\.value) }
-        let (project, found) = try project(arguments, name: name, staging: staging) { variable in
+        // Only `deploy` notices the variables of the missing file that are not stored.
+        let fallback = arguments.path == Deploy.syntax.path && !variables.isEmpty ? variables.mapValues(\.value) : nil
+        let (project, found) = try project(arguments, name: name, staging: staging, fallback: fallback) { variable in
             if variables[variable] != nil { used.insert(variable) }
             return variables[variable]?.value
         }
