@@ -1,3 +1,5 @@
+import Platform
+
 /// The input of a project: files and variables.
 public struct ProjectSources {
     /// Reads a file by its absolute path, or `-`; nil if there is none. It throws for a file that is longer than `limit` or cannot
