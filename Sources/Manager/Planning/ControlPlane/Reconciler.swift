@@ -108,7 +108,6 @@ package struct Reconciler {
         if let service = draft.snapshot.get(Service.self, id) {
             RestartSupervisor.plan(service, &draft)
             MovePlanner.plan(service, &draft)
-            LeaderYield.plan(service, &draft)
             GroupOrchestrator.unmarkIfLeft(service, &draft)
             if service.spec.isStopped {
                 ServiceLifetime.stop(service, &draft)
@@ -130,6 +129,7 @@ package struct Reconciler {
                 DatabaseSuccession.stopRenamed(for: service, &draft)
                 MetricLabels.plan(service, &draft)
             }
+            LeaderYield.plan(service, &draft)
             if draft.labelsLogs { LogLabels.plan(service, &draft) }
             if let updated = draft.snapshot.get(Service.self, id) { StartGate.plan(updated, &draft) }
         } else {

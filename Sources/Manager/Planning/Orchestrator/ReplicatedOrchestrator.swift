@@ -35,6 +35,7 @@ enum ReplicatedOrchestrator {
             let isBound = { (slot: Slot) in owners.contains(slot.newest?.slotName ?? "") }
             let keepFirst: [Slot] = ranked.filter(isBound) + ranked.filter { !isBound($0) }
             for slot in canaries + keepFirst.dropFirst(wanted) {
+                if wanted > 0, slot.tasks.contains(where: { LeaderYield.canHandOver($0, draft.snapshot) }) { continue }
                 for task in slot.tasks { draft.desire(.remove, of: task) }
             }
         }

@@ -118,7 +118,15 @@ import Testing
         }
         try web.scale(to: 1)
         try web.world.reconcile()
-        #expect(try (0...2).filter { try task($0).desiredState == .running } == [isShared ? 2 : 0])
+        #expect(try (0...2).filter { try task($0).desiredState == .running } == (isShared ? [2] : [0, 2]))
+        #expect(try task(2).leadership?.yields == nil, "the role could go to the task that is stopping")
+        if isShared { return }
+        try web.world.change(ClusterTask.self, ids[1]) { $0.status.state = .shutdown }
+        try web.world.reconcile()
+        #expect(try task(2).leadership?.yields == true)
+        try report(2, leads: false)
+        try web.world.reconcile()
+        #expect(try task(2).desiredState == .remove && task(0).desiredState == .running)
     }
 
     @Test mutating func aLeaderWaitsForTheTasksThatItsUpdateAdds() throws {
