@@ -28,14 +28,16 @@ public struct ProjectInputs: Codable, Sendable, Equatable {
     public func project(changing changed: Set<String>, to stored: [String: String], kept: Project) throws(ComposeError)
         -> Project
     {
-        let values = variables.filter { !changed.contains($0.key) }
-            .merging(stored.filter { changed.contains($0.key) }) { $1 }
         let before = try read(with: variables, stored)
+        // A default such as `${A:-$B}` reads B only once A is gone.
+        let current = stored.filter { changed.contains($0.key) || !before.variableNames.contains($0.key) }
+        let values = variables.filter { !changed.contains($0.key) }.merging(current) { $1 }
         var after = try read(with: values, stored)
         guard after.services == before.services else {
             throw ComposeError("the variables change which services the stack has", at: nil)
         }
-        if let name = after.variableNames.subtracting(before.variableNames).subtracting(changed).min() {
+        let newlyRead = after.variableNames.subtracting(before.variableNames)
+        if let name = newlyRead.subtracting(changed).subtracting(stored.keys).min() {
             throw ComposeError("the files now read ${\(name)}, whose value the managers do not have", at: nil)
         }
         let (old, new) = (before.settingsThatNeedFiles, after.settingsThatNeedFiles)

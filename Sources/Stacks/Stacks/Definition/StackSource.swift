@@ -77,6 +77,7 @@ package struct StackSource: Codable, Sendable, Equatable {
         let hidden = variables.values.filter { $0.isHidden || $0.isSecret && !inputs.replacedFiles.isEmpty }
         hiddenValues = Set(hiddenValues + hidden.map(\.value)).sorted()
         variableUse?.take(changed, from: variables)
+        variableUse?.add(newlyRead: result.variableNames, from: variables)
         return (values.filter { changed.contains($0.key) }, skipped)
     }
 

@@ -23,11 +23,17 @@ enum AppDisconnect: Command {
         try await arguments.confirm("Disconnect \(client.name) from \(stack)?", in: session)
         let logins = arguments.flag("keep-login") ? [] : connections.filter { $0.variable != nil }
         // The provider may have been removed.
+        var provider: Provider?
         if !logins.isEmpty, try await !session.engine.services(inStack: stack).isEmpty {
-            let provider = try await Provider(stack, with: .disconnect, session)
-            for connection in logins { try await provider.disconnect(connection) }
+            provider = try await Provider(stack, with: .disconnect, session)
         }
-        try await client.remove(connections, arguments)
+        for connection in logins { try await provider?.disconnect(connection) }
+        do { try await client.remove(connections, arguments) } catch {
+            // A stack that keeps its connection needs its login.
+            let kept = try await ClientStack(client.name, session).connections
+            for connection in logins where kept.contains(connection) { _ = try await provider?.connect(connection) }
+            throw error
+        }
         session.console.line("\(client.name) is disconnected from \(stack). Its data stays")
     }
 }
