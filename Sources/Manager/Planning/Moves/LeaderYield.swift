@@ -11,8 +11,9 @@ enum LeaderYield {
         {
             let isDrained = draft.snapshot.read(Node.self, task.nodeID ?? "", \.isDrained) == true
             // It is asked once for each drain, so that the tasks of two drained nodes do not pass the role back and forth.
-            let yields = isDrained && (task.hasValidClaim || task.leadership?.yields == true)
-            task.leadership?.yields = yields || isLastSurplus(task, of: service, draft) ? true : nil
+            let leavesNode = isDrained && (task.hasValidClaim || task.leadership?.yields == true)
+            let yields = leavesNode || isLastSurplus(task, of: service, draft)
+            task.leadership?.yields = yields ? true : nil
             draft.put(task)
         }
     }
