@@ -96,6 +96,8 @@ class PageTest(unittest.TestCase):
 
     def confirm(self, verb, plan, command, outcome="Done", variables=""):
         """Checks the plan and the command in the dialog, starts the action, and follows it to its end."""
+        # The dialog shows only with its next frame that typing has outdated the plan.
+        self.page.evaluate("new Promise(done => requestAnimationFrame(() => requestAnimationFrame(done)))")
         expect(self.dialog.locator("[aria-busy=false]")).to_contain_text(re.compile(plan))
         expect(self.dialog.locator(".command code")).to_have_text(re.compile(f"^{variables}clusterctl {command}$"))
         name = self._testMethodName.removeprefix("test_")

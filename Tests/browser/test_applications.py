@@ -75,7 +75,7 @@ class ApplicationTests(PageTest):
         # It builds an image and creates a database.
         expect(self.dialog.get_by_role("status")).to_have_text(re.compile("Done|Failed"), timeout=5 * TIMEOUT_MS)
         self.dialog.get_by_role("link", name="Open the page of postgres").click()
-        expect(self.row("postgres_db.1")).to_contain_text(re.compile("Leader.*primary, no standby"))
+        expect(self.row(re.compile("postgres_db.1.*Leader"))).to_contain_text("primary, no standby")
         archive = self.main.get_by_role("table", name="Archives").get_by_role("row")
         self.reload_until(archive.filter(has_text=re.compile("postgres_db.*OK.*volume postgres_archive")))
         self.inspect("postgres")
