@@ -1,5 +1,6 @@
 import HTTP
 import Model
+import Platform
 
 /// Requests about the containers of nodes.
 extension Dispatcher {
