@@ -77,7 +77,7 @@ class Monitor:
             (3, 0): "no standby is left, so commits wait until a member is back",
             (2, 0): "no standby is left. If this host is lost for good, so are the commits that are not yet archived",
         }.get((members, count))
-        self.report.set_problem("standbys", problem, GRACE_SECONDS)
+        self.report.set_problem("standbys", problem, GRACE_SECONDS, critical=(members, count) == (3, 0))
 
     def watch_disk(self) -> None:
         """PostgreSQL recycles its WAL, so a primary with a full disk may keep running while its writes fail."""
@@ -109,9 +109,11 @@ class Monitor:
             return
         self.report.note = f"standby, {self.status.get('state', 'starting')}"
         problem: str | None = "it does not replicate. See its log"
+        lacks_primary = False
         try:
             leader = peers.leader()
             if not leader:
+                lacks_primary = True
                 self.report.note = "standby, no primary"
                 problem = "there is no primary. Only the last primary and its synchronous standby can become it"
             elif self.status.get("replication_state") == "streaming":
@@ -128,7 +130,7 @@ class Monitor:
                 problem = None
         if not problem:
             self.current_at = time.monotonic()
-        self.report.set_problem("standby", problem, GRACE_SECONDS)
+        self.report.set_problem("standby", problem, GRACE_SECONDS, critical=lacks_primary)
 
     def copy_again_if_stuck(self, leader: str) -> None:
         """The primary keeps only so much WAL for a standby. Beyond that, Patroni would retry forever."""

@@ -76,7 +76,7 @@ class Supervisor:
                 if str(error) != logged:
                     log(logged := str(error))
                 self.set_note(str(error))
-                self.report.set_problem("start", f"it cannot start: {error}", GRACE_SECONDS)
+                self.report.set_problem("start", f"it cannot start: {error}", GRACE_SECONDS, critical=True)
                 time.sleep(2)
 
     def set_note(self, note: str) -> None:
