@@ -124,5 +124,8 @@ def run() -> None:
     monitor = supervisor.monitor
     for work, seconds in ((monitor.poll, 1), (monitor.watch, 3), (monitor.archive, 5), (monitor.drill, 20)):
         repeat(work, seconds)
+    # Any thread may receive the stop signal, but only this one runs its handler. `wait()` would not wake up for that.
+    while supervisor.patroni.poll() is None:
+        time.sleep(0.1)
     # The container ends with Patroni, so PostgreSQL never runs without it. A backup must not delay that.
-    os._exit(1 if supervisor.patroni.wait() else 0)
+    os._exit(1 if supervisor.patroni.returncode else 0)
