@@ -68,7 +68,7 @@ enum StackRollback: Command {
         session.console.warn(of: check.changes.warnings + release.keptProtections)
         var hazards = await session.engine.hazards(
             of: release, over: present, returnsData: arguments.flag("with-data"))
-        hazards += lostConnections(by: release, over: present.map(\.spec))
+        hazards += changedConnections(by: release, over: present.map(\.spec))
         guard !arguments.flag("plan") else {
             let commit = release.shortCommit.map { ", commit \($0)" } ?? ""
             let lines =
@@ -95,13 +95,18 @@ enum StackRollback: Command {
         session.console.warn(of: await OutdatedVolumes.omissions(of: release.stack, session.engine).map(\.description))
     }
 
-    /// The hazards of a return to the time before `app connect`, `app import` or `app switch`.
-    private static func lostConnections(by release: ReleaseSpec, over present: [ServiceSpec]) -> [String] {
+    /// The hazards of a return to the time before a change of the stack's connections, such as `app import` or `app switch`.
+    private static func changedConnections(by release: ReleaseSpec, over present: [ServiceSpec]) -> [String] {
         let providers = { (specs: [ServiceSpec]) in Set(specs.flatMap(\.connectedVariables).map(\.provider)) }
         let stack = release.stack.name
-        return providers(present).subtracting(providers(release.stack.services.map(\.spec))).sorted().map {
+        let (current, earlier) = (providers(present), providers(release.stack.services.map(\.spec)))
+        let lost = current.subtracting(earlier).sorted().map {
             "\(stack) stops using \($0), which has its current data. A previous database may be read-only or locked. "
                 + "To keep \($0), deploy the earlier code instead"
+        }
+        guard lost.isEmpty else { return lost }
+        return earlier.subtracting(current).sorted().map {
+            "\(stack) returns to \($0), where its login may be disabled. Run 'clusterctl app connect \($0) \(stack)' instead"
         }
     }
 

@@ -74,7 +74,7 @@ class Monitor:
         self.report.note = "primary, " + {0: "no standby", 1: "1 standby"}.get(count, f"{count} standbys")
         problem = {
             (3, 1): "one standby is left. No commit is lost with another host, but writes stop",
-            (3, 0): "no standby is left, so commits wait until a member is back",
+            (3, 0): "no standby is left, so commits wait until one is back, or until the variable members is lowered",
             (2, 0): "no standby is left. If this host is lost for good, so are the commits that are not yet archived",
         }.get((members, count))
         self.report.set_problem("standbys", problem, GRACE_SECONDS, critical=(members, count) == (3, 0))
