@@ -38,7 +38,8 @@ public struct ProjectInputs: Codable, Sendable, Equatable {
         }
         let newlyRead = after.variableNames.subtracting(before.variableNames)
         if let name = newlyRead.subtracting(changed).subtracting(stored.keys).min() {
-            throw ComposeError("the files now read ${\(name)}, whose value the managers do not have", at: nil)
+            throw ComposeError(
+                "the files now read ${\(name)}, whose value the managers do not have", at: nil, missing: .variable)
         }
         let (old, new) = (before.settingsThatNeedFiles, after.settingsThatNeedFiles)
         if let path = Set(old.keys).union(new.keys).filter({ old[$0] != new[$0] }).min() {

@@ -68,7 +68,11 @@ package struct StackSource: Codable, Sendable, Equatable {
         let kept = try read(as: stack, variables).0
         let result: Project
         do { result = try inputs.project(changing: changed, to: values, kept: kept) } catch {
-            throw ComposeError("\(error.message). \(advice), and --build for a build", at: error.place)
+            let remedy =
+                error.missing == .variable
+                ? "Set it with 'clusterctl stack env set \(stack)', and try again"
+                : "\(advice), and --build for a build"
+            throw ComposeError("\(error.message). \(remedy)", at: error.place)
         }
         let skipped = kept.services.filter { !result.services.contains($0) }
         project = skipped.isEmpty ? result.text : ProjectText.adding(skipped, from: project, to: result.text)
