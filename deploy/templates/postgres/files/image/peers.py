@@ -1,7 +1,9 @@
 """HTTP requests to the members, to their Patroni, and to the stack's keys."""
 import base64
+import contextlib
 import http.client
 import json
+import threading
 import time
 from typing import Any
 
@@ -11,6 +13,7 @@ PATRONI_PORT = 8008
 STATE_PORT = 8009
 PATRONI_KEYS = "patroni/db/"
 HANDOVER_SECONDS = 25
+WAKE_SECONDS = 3
 
 
 def own_name() -> str:
@@ -86,12 +89,34 @@ def hand_over() -> None:
             candidate = synchronous_state().get("sync_standby")
             if not candidate:
                 raise Failure("there is no synchronous standby to hand over to")
-            patroni("/switchover", "POST", {"leader": own_name(), "candidate": candidate}, timeout=HANDOVER_SECONDS)
-            return
+            return switch_over(candidate)
         except Failure:
             if time.monotonic() > end:
                 raise
             time.sleep(1)
+
+
+def switch_over(candidate: str) -> None:
+    threading.Thread(target=keep_others_awake, daemon=True).start()
+    patroni("/switchover", "POST", {"leader": own_name(), "candidate": candidate}, timeout=HANDOVER_SECONDS)
+    # With three members, commits wait until the third one follows the new primary.
+    end = time.monotonic() + WAKE_SECONDS
+    with contextlib.suppress(Failure):
+        while len(all_names()) > 2 and time.monotonic() < end:
+            if patroni("/patroni", member=candidate).get("replication"):
+                return
+            time.sleep(0.2)
+
+
+def keep_others_awake() -> None:
+    """Each step of a switchover would otherwise wait up to two seconds for the next cycle of a member's Patroni."""
+    end = time.monotonic() + 2 * WAKE_SECONDS
+    while time.monotonic() < end:
+        for name in set(all_names()) - {own_name()}:
+            with contextlib.suppress(Failure):
+                # This changes nothing, and starts a cycle.
+                patroni("/config", "PATCH", {"absent": None}, member=name, timeout=1)
+        time.sleep(0.2)
 
 
 def print_report() -> None:
