@@ -69,10 +69,11 @@ extension Worker {
 
     /// Whether another task is not going to give up the files.
     ///
-    /// A service keeps them between two of its tasks, as after a crash or a reboot. The managers decide that for equal sources.
+    /// A service keeps them while one of its tasks stops, and until the next one starts, as in a restart or after a reboot. The managers
+    /// decide that for equal sources.
     private func keepsFiles(_ id: String, _ other: OtherServer, from task: ClusterTask, _ all: [OtherServer]) -> Bool {
         guard let machine = machines[id], machine.isAssigned, machine.task.desiredState != .remove else { return false }
-        if machine.mayHaveProcess { return machine.isWanted && !machine.task.status.state.isTerminal }
+        if machine.mayHaveProcess, machine.isWanted, !machine.task.status.state.isTerminal { return true }
         let theirs = machine.task
         guard !other.hasSameSource, !other.isCopied, theirs.serviceID != task.serviceID, theirs.keepsData,
             task.keepsData
