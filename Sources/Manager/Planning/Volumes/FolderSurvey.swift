@@ -28,9 +28,8 @@ package struct FolderSurvey {
     /// - Parameter paths: the folders that the task mounts and that are not bound to its slot.
     init(of paths: [String], for service: Service, _ snapshot: Snapshot, at now: Timestamp) {
         guard !paths.isEmpty else { return }
-        let nodes = snapshot.all(Node.self) { node in
-            node.reportsFolders && snapshot.isUp(node.id) && service.fits(on: node)
-        }
+        let suitable = snapshot.all(Node.self) { $0.reportsFolders && !$0.status.hasLeft && service.fits(on: $0) }
+        let nodes = suitable.filter(\.mayRespond)
         for path in paths {
             let probes = snapshot.indexed(FolderProbe.self, by: VolumeIndex.name, path)
             // Such a path binds nothing, so each new task would ask again.
@@ -45,11 +44,7 @@ package struct FolderSurvey {
                 }
                 if node.isActive { found[finding, default: []].insert(node.id) }
             }
-            let down = snapshot.all(Node.self) { node in
-                node.reportsFolders && node.status.state == .down && !node.status.hasLeft
-                    && service.fits(on: node)
-            }
-            if let host = down.first?.description.hostname, service.spec.hasOneSlot,
+            if let host = suitable.first(where: { !$0.mayRespond })?.description.hostname, service.spec.hasOneSlot,
                 snapshot.volumes(named: path).isEmpty, found[.content] == nil
             {
                 unasked = unasked ?? (path, host)
@@ -110,4 +105,7 @@ extension Snapshot {
 extension Node {
     /// Whether it reports, moves and saves folders.
     package var reportsFolders: Bool { takesVolumeOrders && reaches(dispatchLevel: DispatchLevel.folders) }
+
+    /// False once it is down, or has lost its session after it announced a shutdown.
+    fileprivate var mayRespond: Bool { isShuttingDown == true ? status.state == .ready : status.state != .down }
 }

@@ -40,6 +40,18 @@ struct FolderTests {
         #expect(test.world.snapshot.volumes(named: "/srv/db").map(\.nodeID) == ["node3"])
     }
 
+    @Test(arguments: [false, true]) func silentNodeIsAwaitedUnlessItWasShutDown(wasShutDown: Bool) throws {
+        var test = try FolderWorld()
+        test.world.machines["node3"]?.isUp = false
+        try test.world.change(Node.self, "node3") {
+            $0.status.state = .unknown
+            $0.isShuttingDown = wasShutDown
+        }
+        try test.add("web", ["/srv/logs:/logs"], replicas: 2)
+        try test.settle()
+        #expect(test.world.running("web").count == (wasShutDown ? 2 : 0))
+    }
+
     @Test func servicesWithDifferentConstraintsKeepTheirOwnFolders() throws {
         var test = try FolderWorld()
         test.disks["node1"]?["/srv/db"] = .init(rows: 1)
