@@ -70,16 +70,7 @@ struct HostRules: Sendable, Equatable {
         table.chains += [
             .init("postrouting", .nat, .postrouting, priority: FilterTable.Priority.sourceTranslation, translations),
             .init("refuse", refusal),
-            .init(
-                "input", .filter, .input, priority: FilterTable.Priority.filter,
-                waits + [
-                    .init(.transportAndPort(in: "unserved")),
-                    // As in `IngressRules`: it would meet the daemon's own socket. What this host itself sends again would go no better.
-                    .init(
-                        .input(not: "lo") + .isNewConnection + .destinationIsLocal
-                            + .transportAndPort(in: "missed"),
-                        comment: "came while the rules were replaced, and is sent again"),
-                ]),
+            .init("input", .filter, .input, priority: FilterTable.Priority.filter, waits + untranslated),
             .init("forward", .filter, .forward, priority: FilterTable.Priority.filter, protection),
             .init("raw-prerouting", .filter, .prerouting, priority: FilterTable.Priority.raw, martians + untracked),
             .init("raw-output", .filter, .output, priority: FilterTable.Priority.raw, untracked),
@@ -90,6 +81,17 @@ struct HostRules: Sendable, Equatable {
         }
         routed?.add(to: &table)
         return table
+    }
+
+    /// Connections to a published port that were not translated, and would reach the daemon's own socket.
+    private var untranslated: [FilterTable.Rule] {
+        let unserved = FilterTable.Rule(.transportAndPort(in: "unserved"))
+        // As in `IngressRules`. A retransmission from this host itself would not be translated either.
+        let fromOutside: [FilterExpression] = .input(not: "lo") + .isNewConnection + .destinationIsLocal
+        let missed = FilterTable.Rule(
+            fromOutside + .transportAndPort(in: "missed"),
+            comment: "came while the rules were replaced, and is sent again")
+        return [unserved, missed]
     }
 
     private var waits: [FilterTable.Rule] {
