@@ -18,7 +18,7 @@ VARYING_TEXT = [
     (r"\b(?!02:00)[0-9a-f]{2}(:[0-9a-f]{2}){5}", "MAC"),
     (r"\b(10|172)\.(?!20\d\.)\d+\.\d+\.\d+", "ADDRESS"),
     (r"\b(Less than a|About a|\d+) (second|minute)s?", "DURATION"),
-    (r"\bhost[12]\b", "HOST"),
+    (r"\bhost[1-4]\b", "HOST"),
 ]
 # Of these members, only the type counts, and whether they are empty.
 VARYING_MEMBERS = {

@@ -1,4 +1,4 @@
-"""Runs each line of the files that $PARTS names against the engine at $SOCKET, and prints the results as JSON."""
+"""Runs each line of the file that its argument names against the engine at $SOCKET, and prints the results as JSON."""
 import json
 import os
 import pathlib
@@ -19,7 +19,7 @@ with tempfile.TemporaryDirectory() as folder:
         "DOCKER_HOST": "unix://" + os.environ["SOCKET"],
         "LC_ALL": "C",
     }
-    for line in "".join((HERE / part).read_text() for part in os.environ["PARTS"].split()).splitlines():
+    for line in (HERE / sys.argv[1]).read_text().splitlines():
         if not line or line.startswith("#"):
             continue
         done = subprocess.run(
