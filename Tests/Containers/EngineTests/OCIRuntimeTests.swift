@@ -39,6 +39,28 @@ struct OCIRuntimeTests {
         await node.close()
     }
 
+    @Test("the fifo of crun is left alone until the container's process sleeps")
+    func releaseWaitsForTheProcess() async throws {
+        let folder = try TestFolder()
+        let loop = try EventLoop(name: "release-test", time: SystemTime())
+        defer {
+            loop.stop()
+            folder.remove()
+        }
+        let crun = try await OCIRuntime.probe("crun", root: folder.path, loop: loop)
+        let fifo = folder.path + "/c/exec.fifo"
+        try #require(mkdir(folder.path + "/c", 0o700) == 0 && mkfifo(fifo, 0o600) == 0)
+        // As with crun, the fifo has a reader from the beginning.
+        let reader = try Files.open(fifo, O_RDWR)
+        let script = #"i=0; while [ $((i += 1)) -lt 20000 ]; do [ -p "$0" ] || exit 1; done; head -c 1 <&3 >/dev/null"#
+        var command = ChildProcess.Command("/bin/sh", ["-c", script, fifo])
+        command.descriptors = [3: reader.rawValue]
+        let child = try ChildProcess.spawn(command, loop: loop)
+
+        #expect(try await crun.release("c", process: ProcessIdentity(pid: child.pid)))
+        #expect(await child.wait() == .exited(0))
+    }
+
     @Test func aContainerChoosesItsRuntime() async throws {
         let node = try await TestNode.open(TestFolder(), runtime: "crun")
         var specification = node.specification("sleep 1000")

@@ -114,7 +114,7 @@ extension ContainerEngine {
         let process = ProcessIdentity(pid: made.container)
         let monitor = ProcessIdentity(pid: made.monitor)
         try await connectClientsBeforeStart(id, process, monitor: made.monitor)
-        try await Phase.start.measure { try await runtime.start(id) }
+        try await Phase.start.measure { try await runtime.start(id, process: process) }
         send(.started(.init(startedAt: time.wall, process: process, monitor: monitor)), to: id)
         // More clients may have attached during the start.
         connectClients(id, process)

@@ -12,10 +12,10 @@ extension OCIRuntime {
     private func fifo(_ id: String) -> String { "\(root)/\(id)/exec.fifo" }
 
     /// Lets a container's first process go on. False if the runtime is another one, or has to say what is wrong.
-    func release(_ id: String) async throws -> Bool {
+    func release(_ id: String, process: ProcessIdentity?) async throws -> Bool {
         let path = fifo(id)
         guard kind == .runc || kind == .crun, Files.exists(path) else { return false }
-        return kind == .runc ? try await readToken(path) : try writeToken(path)
+        return kind == .runc ? try await readToken(path) : try await writeToken(path, to: process)
     }
 
     /// runc's process waits until somebody reads what it writes.
@@ -30,12 +30,21 @@ extension OCIRuntime {
         return true
     }
 
-    /// crun's process reads, and has the fifo open as long as it lives.
-    private func writeToken(_ path: String) throws -> Bool {
+    /// crun's process waits in select(2) and then reads. It has the fifo open as long as it lives.
+    private func writeToken(_ path: String, to process: ProcessIdentity?) async throws -> Bool {
+        // If the fifo is opened while the process enters select(2), Linux can report a hang-up. The read then fails with EAGAIN, and
+        // the process exits. This cannot happen once it sleeps.
+        if let process, process.isBusy {
+            try await runOnThread(named: "release") {
+                for _ in 0..<Conmon.creationTimeout.nanoseconds / 1_000_000 {
+                    guard process.isBusy else { return }
+                    usleep(1_000)
+                }
+            }
+        }
         guard let fifo = try? Files.open(path, O_WRONLY | O_NONBLOCK) else { return false }
         try Files.unlink(path)
-        try Files.write(fifo.rawValue, [0])
-        return true
+        return (try? Files.write(fifo.rawValue, [0])) != nil
     }
 
     /// Removes what is left of a container that has ended. False if the runtime has to do it: it is another one, the container has not

@@ -78,8 +78,9 @@ struct OCIRuntime: Sendable {
         }
     }
 
-    func start(_ id: String) async throws {
-        if try await release(id) { return }
+    /// - Parameter process: the container's first process, unless it has exited.
+    func start(_ id: String, process: ProcessIdentity?) async throws {
+        if try await release(id, process: process) { return }
         try await run(["start", id])
     }
 

@@ -25,6 +25,13 @@ public struct ProcessIdentity: Codable, Sendable, Equatable {
     /// Whether it still runs.
     var isAlive: Bool { bootID == Self.currentBootID && ProcessIdentity(pid: pid) == self }
 
+    /// Whether it uses the CPU, or waits for the CPU or a disk.
+    var isBusy: Bool {
+        guard let text = try? Files.readText("/proc/\(pid)/stat", limit: 4096), let (state, ticks) = Self.parse(text)
+        else { return false }
+        return ticks == startTicks && (state == "R" || state == "D")
+    }
+
     /// A descriptor that refers to it and becomes readable at its end (pidfd_open(2)); nil if it is gone.
     func open() -> Descriptor? {
         let number = cl_pidfd_open(pid, 0)
