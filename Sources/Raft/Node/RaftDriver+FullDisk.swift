@@ -34,8 +34,8 @@ extension RaftDriver {
         guard core.role == .leader, core.transferTarget == nil, now >= successionAt else { return }
         let others = core.reachable(at: now).filter { core.configuration.isVoter($0) && $0 != core.id }
         guard let next = others.first(where: { !askedSuccessors.contains($0) }) else {
+            if !askedSuccessors.isEmpty { successionAt = now + Limits.successionInterval }
             askedSuccessors = []
-            successionAt = now + Limits.successionInterval
             return
         }
         askedSuccessors.append(next)

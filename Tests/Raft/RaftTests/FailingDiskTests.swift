@@ -151,6 +151,26 @@ import Testing
         try simulation.heal()
     }
 
+    /// The pause between two rounds of asking does not begin while there is nobody to ask.
+    @Test func aLoneLeaderWithAFullDiskHandsOverToANewVoter() throws {
+        var options = SimulationOptions()
+        (options.members, options.spares) = (1, 1)
+        (options.faultMilliseconds, options.clientMilliseconds) = (0, 0)
+        options.settings.snapshotAfterEntries = 1_000_000
+        let simulation = Simulation(seed: 1, options: options)
+        try simulation.found()
+        try simulation.run(until: 2 * Self.second)
+        let (former, newcomer) = (simulation.member(1), simulation.member(2))
+        let driver = try #require(former.driver)
+        former.disk.freeBytes = 0
+        for _ in 0..<200 where !driver.isDiskFull { try write(1, to: simulation) }
+        try #require(driver.isDiskFull)
+
+        driver.addVoter(newcomer.member, token: 1_000)
+        try simulation.run(until: simulation.now + 5 * Self.second)
+        #expect(try leader(simulation).id == newcomer.id)
+    }
+
     /// Deletions go on when nothing else is taken, and never take what the group itself needs.
     @Test func aFullDiskTakesWhatTheReserveIsFor() throws {
         let simulation = try group(1) { $0.snapshotAfterEntries = 1_000_000 }
