@@ -224,6 +224,10 @@ public actor NodeVolumeWork {
         for (place, volume) in report.volumes.enumerated() {
             guard let lineage = volume.lineage, indexes?[lineage] == nil || !Files.exists(parts.pool.data(of: lineage))
             else { continue }
+            // A removal deletes the data first. If the managers took that for a loss, they would keep the standby copies.
+            guard await parts.volumes.store.settledVolume(volume.name)?.lineage == lineage else {
+                return await self.report(volumes)
+            }
             report.volumes[place].isLost = true
         }
         report.standbys = indexes.map(standbys)?.sorted { $0.key < $1.key }.map { _, index in

@@ -47,6 +47,13 @@ public final class VolumeStore: Sendable {
     /// The volume of that name, if it was made here.
     public func volume(_ name: String) -> Volume? { known.withLock { $0[name] } }
 
+    /// The volume of that name, after a removal or another change that is in progress.
+    package func settledVolume(_ name: String) async -> Volume? {
+        await locks.enter(name)
+        defer { locks.leave(name) }
+        return volume(name)
+    }
+
     /// Wakes the signal from now on when a volume is created, changed or removed. It replaces the one before.
     public func notify(_ signal: Signal) { listener.withLock { $0 = signal } }
 
