@@ -85,6 +85,25 @@ import Testing
         #expect(try await reload(through: phases) == 0)
     }
 
+    /// HAProxy 3.2 then skips the `quit` that follows, and keeps the connection open.
+    @Test func commandForAWorkerThatHasExitedDoesNotWait() async throws {
+        let directory = try TemporaryDirectory()
+        let loop = try EventLoop(name: "haproxy")
+        defer { loop.stop() }
+        let master = try SocketListener(on: .unix("\(directory.path)/\(ProxyFiles.masterSocket)"), loop: loop) {
+            stream in
+            Task {
+                while (try? await stream.read(upTo: 100))?.isEmpty == false {
+                    try? await stream.write(Array("Can't find the target PID matching the prefix '@!10'\n".utf8))
+                }
+                stream.close()
+            }
+        }
+        defer { master.close() }
+        #expect(try await RuntimeAPI(directory: directory.path, loop: loop).statistics(ofFormer: 10).isEmpty)
+        _ = consume directory
+    }
+
     @Test(arguments: refusals) func refusedConfigurationIsReported(phases: [Phase]) async {
         await #expect(throws: HAProxyProcess.Refusal.self) { try await reload(through: phases) }
     }

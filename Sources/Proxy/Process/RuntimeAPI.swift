@@ -38,6 +38,9 @@ struct RuntimeAPI: Sendable {
         "New server registered", "New empty certificate store", "Transaction created", "Success!", "' deleted",
     ]
 
+    /// Begins the master's response if a worker has exited. HAProxy 3.2 then skips `quit`, and keeps the connection open.
+    private static let unknownWorker: String = "Can't find the target PID"
+
     let directory: String
     let loop: EventLoop
 
@@ -146,7 +149,7 @@ struct RuntimeAPI: Sendable {
         return try await withTimeLimit(limit, on: loop.time, orThrow: ProxyError("HAProxy does not respond")) {
             try await stream.write(Array("\(command)\n".utf8))
             var answer: [UInt8] = []
-            while answer.count < Limits.answerBytes {
+            while answer.count < Limits.answerBytes, !answer.starts(with: Self.unknownWorker.utf8) {
                 let piece = try await stream.read(upTo: SocketStream.readLimit)
                 if piece.isEmpty { break }
                 answer += piece
