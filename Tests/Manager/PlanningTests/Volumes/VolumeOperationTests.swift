@@ -1,3 +1,4 @@
+import Engine
 import Model
 import Platform
 import Store
@@ -5,8 +6,10 @@ import TestSupport
 import Testing
 
 @testable import ControlAPI
+@testable import Dispatcher
 @testable import ManagerTestSupport
 @testable import Planning
+@testable import Volumes
 
 @Suite(.timeLimit(.minutes(10)), .besideOthers) struct VolumeOperationTests {
     private static let automatic = ["copies": "2", "failover": "auto"]
@@ -144,6 +147,27 @@ import Testing
         cluster.machines["node2"]?.hasSession = !isLost
         try cluster.run(steps: 30)
         #expect(cluster.machines.values.contains { $0.standby != nil } == isLost && (copies(cluster) != nil) == isLost)
+    }
+
+    /// A restore stages its data under a lineage of its own. While that is empty, its node reports it as an incomplete copy.
+    @Test(arguments: [false, true]) func stagedDataIsNotKeptAsACopy(duringRestore: Bool) throws {
+        var cluster = try cluster(["copies": "1"])
+        if duringRestore { try cluster.restore(on: "node2") }
+        let volume = NodeVolume(try #require(cluster.machines["node2"]?.volume))
+        var staged = volume
+        staged.lineage = "fedcba9876543210"
+        func orphans(afterReportOf standbys: [VolumeReport.Standby]) throws -> [String] {
+            var report = VolumeReport(engineID: "node2", volumes: [volume])
+            report.standbys = standbys
+            try cluster.world.commit {
+                _ = try VolumeInventory(report: report, nodeID: "node2", isFirst: false).write(to: &$0)
+            }
+            try cluster.world.reconcile()
+            return VolumeOverview(cluster.world.snapshot, nil, at: cluster.world.now).orphans { _ in true }.map(\.name)
+        }
+        #expect(try orphans(afterReportOf: [.init(staged, isComplete: false)]) == (duringRestore ? [] : ["data"]))
+        #expect(try orphans(afterReportOf: []) == [])
+        #expect(cluster.world.snapshot.all(VolumeCopies.self).map(\.id) == [VolumeSimulation.lineage])
     }
 
     @Test(arguments: ["shop", "blog"]) func movesOfOneStackStopTheirTasksTogether(second: String) throws {

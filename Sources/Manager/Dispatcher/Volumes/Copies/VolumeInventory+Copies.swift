@@ -24,7 +24,8 @@ extension VolumeInventory {
                 (copies.primaryID, copies.isRemoved) = (nil, true)
             }
             if report.standbys != nil, !kept.contains(copies.id), let state = copies[standby: nodeID] {
-                copies[standby: nodeID] = state == .dropping ? nil : .pending
+                // Only a primary can send the copy again.
+                copies[standby: nodeID] = state == .dropping || copies.primaryID == nil ? nil : .pending
             }
             changed[copies.id] = copies
         }
@@ -36,7 +37,7 @@ extension VolumeInventory {
             changed[id] = copies
         }
         for standby in (report.standbys ?? []).prefix(VolumeReport.limit) {
-            guard let id = standby.volume.lineage else { continue }
+            guard let id = standby.volume.lineage, !isStaged(standby, as: id, snapshot) else { continue }
             var copies = changed[id] ?? known(standby.volume, id)
             // Snapshots without their volume, on the primary itself, are a copy like any other.
             if copies[standby: nodeID] != .dropping {
@@ -49,6 +50,14 @@ extension VolumeInventory {
             try transaction.put(copies)
         }
         return true
+    }
+
+    /// A restore or a conversion stages its data under a new lineage. While that is empty, it looks like an incomplete copy.
+    private func isStaged(_ standby: VolumeReport.Standby, as lineage: String, _ snapshot: Snapshot) -> Bool {
+        !standby.isComplete && !snapshot.has(VolumeCopies.self, lineage)
+            && snapshot.operations.contains {
+                $0.concerns(standby.volume.name, on: nodeID) && snapshot.awaits(nodeID, in: $0)
+            }
     }
 
     /// Whether this node, which has the volume, becomes its primary. An outdated volume must not overwrite newer copies.
