@@ -104,7 +104,7 @@ install:
 	BUILT=$(BUILT) deploy/package/stage '$(DESTDIR)' $(PREFIX) /etc/systemd/system
 
 test: deps
-	@echo 'make test: 15 to 40 minutes on two cores, depending on their speed'
+	@echo 'make test: 15 to 50 minutes on two cores, depending on their speed'
 	SWIFT=$(SWIFT) BUILD_FLAGS='$(TEST_FLAGS)' Tests/run
 
 check: deps

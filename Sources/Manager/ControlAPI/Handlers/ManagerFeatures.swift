@@ -1,5 +1,5 @@
 import Compose
-import HTTP
+package import HTTP
 package import Model
 import Planning
 import RouteLabels
@@ -31,6 +31,21 @@ extension ManagerFeatureUser {
         guard let lacking = managerFeatures.first(where: { $0.level > level }) else { return }
         throw HTTPError(
             .serviceUnavailable, "not all managers support \(lacking.name) yet. Upgrade clusterd on \(lagging) first")
+    }
+}
+
+extension HTTPResponse {
+    /// An older leader refuses a field that it does not know, and advises to leave it out. This adds the other remedy.
+    ///
+    /// - Parameter lagging: the managers that run an earlier version.
+    package func suggestingUpgrade(of lagging: String) async throws -> HTTPResponse {
+        guard status == .notImplemented else { return self }
+        var response = self
+        response.body = HTTPBody(try await body.collect(upTo: HTTPJSON.defaultLimit))
+        guard let message = try? await response.decode([String: String].self)["message"],
+            message.hasSuffix(RequestJSON.unsupported("").message)
+        else { return response }
+        throw HTTPError(status, "\(message), or upgrade clusterd on \(lagging) first if the setting is new")
     }
 }
 
@@ -101,6 +116,15 @@ extension ReleaseSpec: ManagerFeatureUser {
     package var managerFeatures: [ManagerFeature] {
         stack.services.flatMap(\.spec.managerFeatures)
             + ManagerFeature.used(of: [(stack.savesData == true, CommandLevel.folders, "x-martlet.save_data")])
+    }
+}
+
+extension StackSettings: ManagerFeatureUser {
+    package var managerFeatures: [ManagerFeature] {
+        ManagerFeature.used(of: [
+            (staging != nil, CommandLevel.staging, "staging stacks"),
+            (needsCurrentManagers, CommandLevel.gitHosts, "this setting"),
+        ])
     }
 }
 

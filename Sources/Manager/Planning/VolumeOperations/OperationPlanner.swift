@@ -207,6 +207,11 @@ extension Snapshot {
             && read(Node.self, nodeID, \.status.hasLeft) == false
     }
 
+    /// Whether an operation on the volume with this name awaits the node.
+    package func hasOpenOperation(for volume: String, on nodeID: String) -> Bool {
+        operations.contains { $0.concerns(volume, on: nodeID) && awaits(nodeID, in: $0) }
+    }
+
     package func isSettled(_ operation: VolumeOperation) -> Bool {
         operation.phase.isOver && !awaits(operation.sourceID, in: operation)
             && !awaits(operation.targetID, in: operation)

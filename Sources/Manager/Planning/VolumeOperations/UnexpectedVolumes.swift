@@ -42,9 +42,7 @@ extension Snapshot {
 
     private func mayHaveCurrentData(_ record: ClusterVolume) -> Bool {
         record.state == .present && record.isReleased != true && record.volume.mounting == nil && isUp(record.nodeID)
-            && !operations.contains {
-                $0.concerns(record.volume.name, on: record.nodeID) && awaits(record.nodeID, in: $0)
-            }
+            && !hasOpenOperation(for: record.volume.name, on: record.nodeID)
     }
 }
 

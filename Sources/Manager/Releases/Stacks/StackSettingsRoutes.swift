@@ -27,7 +27,7 @@ enum StackSettingsRoutes {
             guard given.id == (try request.capture("name")) else {
                 throw Refusal(.invalid, "the settings are those of another stack")
             }
-            if given.needsCurrentManagers { try checkLevel(of: given, api) }
+            try given.checkFeatures(level: await api.operations.commandLevel())
             try await api.update { try store(given, request, api, in: &$0) }
             return HTTPResponse(.noContent)
         }
@@ -47,13 +47,6 @@ enum StackSettingsRoutes {
             }
             return HTTPResponse(.noContent)
         }
-    }
-
-    private static func checkLevel(of settings: StackSettings, _ api: ClusterAPI) throws(HTTPError) {
-        let level = settings.staging == nil ? CommandLevel.gitHosts : CommandLevel.staging
-        guard !api.proposer.reaches(level: level) else { return }
-        throw HTTPError(
-            .serviceUnavailable, "not all managers support this setting yet. Upgrade clusterd on all managers first")
     }
 
     private static func show(_ stack: String, to view: AccessView, _ api: ClusterAPI) throws -> PushSettings {

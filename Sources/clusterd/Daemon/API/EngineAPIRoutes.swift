@@ -50,8 +50,9 @@ enum EngineAPIRoutes {
         let createImage = RouteList(own.node.all).route(.post, "/images/create").handler
         ProjectFileRoutes(node: node, cluster: cluster, createImage: createImage).register(in: &own)
         let containers = own.container.all.map(ContainerForwarding(node: node).forwarded)
-        var routes = RouteList(
-            own.node.all + containers + Manager.routes.forwarded { try await cluster.respond(to: $0) })
+        let features = FeatureCheck(node: node)
+        let leader = Manager.routes.forwarded { try await features.explain(cluster.respond(to: $0)) }
+        var routes = RouteList(own.node.all + containers + leader)
         let commands = TokenCommands(
             calls: node.discovery.calls, tokens: { node.discovery.tokens }, containers: Router(unchecked: containers),
             time: node.time)
@@ -72,7 +73,7 @@ enum EngineAPIRoutes {
                 throw HTTPError(.notImplemented, "this node runs with --share-images off. Ask another manager")
             }
         }
-        FeatureCheck(node: node).intercept(in: &routes)
+        features.intercept(in: &routes)
         networks.interceptServices(in: &routes)
         return routes.all.map(ImageGuard(node: node).guarding)
     }

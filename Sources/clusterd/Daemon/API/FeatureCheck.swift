@@ -25,8 +25,17 @@ struct FeatureCheck: Sendable {
         check(Deployment.self, at: "/cluster/services/check", upTo: ReleaseSpec.Limits.requestBytes, in: &routes)
         check(
             ReleaseSpec.self, at: "/cluster/stacks/{name}/releases", upTo: ReleaseSpec.Limits.requestBytes, in: &routes)
+        check(StackSettings.self, at: "/cluster/stacks/{name}/settings", upTo: StackSettings.Limits.bytes, in: &routes)
         check(ProxySettings.self, at: "/cluster/proxy/update", in: &routes)
         check(GitSettings.self, at: "/cluster/git", in: &routes)
+    }
+
+    /// The leader's response to any request, with advice if it may have been refused for the leader's version.
+    func explain(_ response: HTTPResponse) async throws -> HTTPResponse {
+        guard response.status == .notImplemented,
+            let (level, lagging) = await node.membership?.manager?.members.level(), level < CommandLevel.current
+        else { return response }
+        return try await response.suggestingUpgrade(of: lagging.joined(separator: ", "))
     }
 
     private func check<Body: ManagerFeatureUser & Decodable & Sendable>(

@@ -1,5 +1,6 @@
 import HTTP
 import Model
+import Platform
 import Store
 import Testing
 
@@ -28,6 +29,33 @@ import Testing
         #expect(
             refusal(of: both, level: CommandLevel.sleep - 1)
                 == "not all managers support stacks that sleep yet. Upgrade clusterd on host1 first")
+    }
+
+    @Test func aStagingStackNeedsAHigherLevelThanOtherStackSettings() {
+        var settings = StackSettings(of: "shop-staging", at: Timestamp(seconds: 0))
+        #expect(refusal(of: settings, level: CommandLevel.releases) == nil)
+        settings.folder = "shop"
+        #expect(refusal(of: settings, level: CommandLevel.gitHosts - 1)?.contains("this setting") == true)
+        #expect(refusal(of: settings, level: CommandLevel.staging - 1) == nil)
+        settings.staging = .init(of: "shop")
+        #expect(
+            refusal(of: settings, level: CommandLevel.staging - 1)
+                == "not all managers support staging stacks yet. Upgrade clusterd on host1 first")
+        #expect(refusal(of: settings, level: CommandLevel.staging) == nil)
+    }
+
+    @Test func theRefusalOfAnUnknownFieldSuggestsAnUpgrade() async throws {
+        let unknown = try HTTPResponse.json(
+            ["message": "Pin is not supported yet. Leave it out"], status: .notImplemented)
+        let error = await #expect(throws: HTTPError.self) { try await unknown.suggestingUpgrade(of: "host1") }
+        #expect(error?.status == .notImplemented)
+        #expect(
+            error?.message
+                == "Pin is not supported yet. Leave it out, or upgrade clusterd on host1 first if the setting is new")
+
+        let other = try HTTPResponse.json(["message": "squash is not supported yet"], status: .notImplemented)
+        let kept = try await other.suggestingUpgrade(of: "host1")
+        #expect(try await kept.decode([String: String].self) == ["message": "squash is not supported yet"])
     }
 
     @Test func aFloatingAddressNeedsAHigherLevelThanOtherProxySettings() {

@@ -55,9 +55,7 @@ extension VolumeInventory {
     /// A restore or a conversion stages its data under a new lineage. While that is empty, it looks like an incomplete copy.
     private func isStaged(_ standby: VolumeReport.Standby, as lineage: String, _ snapshot: Snapshot) -> Bool {
         !standby.isComplete && !snapshot.has(VolumeCopies.self, lineage)
-            && snapshot.operations.contains {
-                $0.concerns(standby.volume.name, on: nodeID) && snapshot.awaits(nodeID, in: $0)
-            }
+            && snapshot.hasOpenOperation(for: standby.volume.name, on: nodeID)
     }
 
     /// Whether this node, which has the volume, becomes its primary. An outdated volume must not overwrite newer copies.
