@@ -21,7 +21,7 @@ import Volumes
 enum EngineAPIRoutes {
     static func routes(of node: LocalNode) -> [APIRoute] {
         let (engine, sharesImages) = (node.agent.engine, node.configuration.sharesImages)
-        let cluster = ClusterForwarding(time: node.time) { try await node.clusterAuthority() }
+        let cluster = node.makeForwarding()
         let networks = NetworkRoutes(node: node, cluster: cluster)
         let csi = CSIVolumeForwarding(node: node, cluster: cluster)
         let names = node.makeImageNames()
@@ -50,8 +50,7 @@ enum EngineAPIRoutes {
         let createImage = RouteList(own.node.all).route(.post, "/images/create").handler
         ProjectFileRoutes(node: node, cluster: cluster, createImage: createImage).register(in: &own)
         let containers = own.container.all.map(ContainerForwarding(node: node).forwarded)
-        let features = FeatureCheck(node: node)
-        let leader = Manager.routes.forwarded { try await features.explain(cluster.respond(to: $0)) }
+        let leader = Manager.routes.forwarded { try await cluster.respond(to: $0) }
         var routes = RouteList(own.node.all + containers + leader)
         let commands = TokenCommands(
             calls: node.discovery.calls, tokens: { node.discovery.tokens }, containers: Router(unchecked: containers),
@@ -73,7 +72,7 @@ enum EngineAPIRoutes {
                 throw HTTPError(.notImplemented, "this node runs with --share-images off. Ask another manager")
             }
         }
-        features.intercept(in: &routes)
+        FeatureCheck(node: node).intercept(in: &routes)
         networks.interceptServices(in: &routes)
         return routes.all.map(ImageGuard(node: node).guarding)
     }

@@ -30,14 +30,6 @@ struct FeatureCheck: Sendable {
         check(GitSettings.self, at: "/cluster/git", in: &routes)
     }
 
-    /// The leader's response to any request, with advice if it may have been refused for the leader's version.
-    func explain(_ response: HTTPResponse) async throws -> HTTPResponse {
-        guard response.status == .notImplemented,
-            let (level, lagging) = await node.membership?.manager?.members.level(), level < CommandLevel.current
-        else { return response }
-        return try await response.suggestingUpgrade(of: lagging.joined(separator: ", "))
-    }
-
     private func check<Body: ManagerFeatureUser & Decodable & Sendable>(
         _ type: Body.Type, at pattern: String, upTo limit: Int = HTTPJSON.defaultLimit, in routes: inout RouteList
     ) {

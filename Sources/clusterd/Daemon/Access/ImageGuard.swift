@@ -79,8 +79,7 @@ struct ImageGuard: Sendable {
         let body = ImageOwner.Request(stack: request.headers[ImageLimit.buildingStackField], names: new)
         var claim = HTTPRequest(.post, Self.claimPath, body: HTTPBody(try JSON.encode(body)))
         claim.headers[AccessToken.callerField] = request.headers[AccessToken.callerField]
-        let answer = try await ClusterForwarding(time: node.time) { try await node.clusterAuthority() }.respond(
-            to: claim)
+        let answer = try await node.makeForwarding().respond(to: claim)
         guard answer.status.isSuccess else {
             throw HTTPError(
                 answer.status, try await answer.decode(JSONValue.self)["message"]?.text ?? "the leader refuses the name"

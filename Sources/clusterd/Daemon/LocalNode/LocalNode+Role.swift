@@ -80,9 +80,20 @@ extension LocalNode {
         }
     }
 
+    /// Forwards requests to the leader.
+    nonisolated func makeForwarding() -> ClusterForwarding {
+        ClusterForwarding(
+            time: time, olderManagers: { await self.olderManagers() }, authority: { try await self.clusterAuthority() })
+    }
+
+    private func olderManagers() async -> [String] {
+        guard let (level, lagging) = await membership?.manager?.members.level() else { return [] }
+        return level < CommandLevel.current ? lagging : []
+    }
+
     /// Resolves the images of services with what this node and the leader know.
     nonisolated func makeImageNames() -> ServiceImageNames {
-        let cluster = ClusterForwarding(time: time) { try await self.clusterAuthority() }
+        let cluster = makeForwarding()
         return ServiceImageNames(
             images: images, leader: { try await cluster.respond(to: $0) },
             takesDigests: { await self.takesImageDigests }, pushed: { await self.repositories.digest(of: $0) })
