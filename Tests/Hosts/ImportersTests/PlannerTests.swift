@@ -93,6 +93,17 @@ struct PlannerTests {
         #expect(try isRefused("shop", .sample(["\"Isolation\": \"default\"": "\"Future\": 1"]), "Future"))
     }
 
+    @Test func onlyTheChoiceThatTheSwitchMakesIsNoObstacle() throws {
+        let shop = try plan("shop", .sample())
+        let isStuck = { (task: String, advice: String) in
+            shop.isStuck(ServicePlan.Step(.wait, task, reason: "waiting for volume data: \(advice)"))
+        }
+        #expect(!isStuck("shop_db.1", "Choose a node with 'clusterctl volume bind shop_db.1 NODE'"))
+        #expect(isStuck("shop_db.2", "Choose a node with 'clusterctl volume bind shop_db.2 NODE'"))
+        #expect(isStuck("shop_db.1", "the node is drained"))
+        #expect(!shop.isStuck(ServicePlan.Step(.create, "shop_db.2")))
+    }
+
     @Test func containerKeepsItsAnonymousVolumeAndItsHostName() throws {
         let request = try #require(try plan("notes", .sample()).containers.first).request
         #expect(request.strings("HostConfig.Binds") == [Inventory.anonymous + ":/notes"])

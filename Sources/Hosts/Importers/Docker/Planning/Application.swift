@@ -93,6 +93,18 @@ struct Application: Sendable {
             configs: specs(.config), services: services.map(\.spec.owningVolumes))
     }
 
+    /// Whether the task of a planned step would still wait after the switch, which binds each slot to the node of its copy.
+    ///
+    /// Other nodes have volumes of the same name if the swarm has moved the task since an earlier attempt. The managers then
+    /// ask for the binding that the switch makes.
+    func isStuck(_ step: ServicePlan.Step) -> Bool {
+        let slot = step.task.lowercased()
+        let isChosen =
+            step.reason?.hasSuffix("'clusterctl volume bind \(slot) NODE'") == true
+            && journal.volumes.contains { $0.slots.contains(slot) }
+        return step.action == .wait && !isChosen
+    }
+
     mutating func note(_ text: String) { if !notes.contains(text) { notes.append(text) } }
     mutating func refuse(_ text: String) { if !obstacles.contains(text) { obstacles.append(text) } }
 

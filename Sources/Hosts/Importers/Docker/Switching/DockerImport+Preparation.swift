@@ -39,8 +39,7 @@ extension DockerImport {
             services: try await specs(of: application).map(\.owningVolumes))
         let plans = try await cluster.fetch(
             [String: ServicePlan].self, ["cluster", "services", "plans"], method: .post, json: deployment)
-        if let step = plans.sorted(by: { $0.key < $1.key }).flatMap(\.value.steps).first(where: { $0.action == .wait })
-        {
+        if let step = plans.sorted(by: { $0.key < $1.key }).flatMap(\.value.steps).first(where: application.isStuck) {
             throw Failure("\(step.task) would not start in the cluster: \(step.reason ?? "no node can run it")")
         }
     }
