@@ -6,10 +6,8 @@ public import Platform
 import Releases
 public import Store
 
-/// Changes the state of a backup into that of a new cluster. Each change can be made again after a part of it was written.
+/// Changes the state of a backup into that of a new cluster.
 public struct ClusterRecovery: Sendable {
-    private static let attempts = 20
-
     private let backupID: String
     private let request: RecoveryRequest
     private let warnings: [String]
@@ -25,35 +23,28 @@ public struct ClusterRecovery: Sendable {
         self.damage = damage
     }
 
-    /// Writes the changes.
+    /// Writes the changes to a store that has no other writer.
     ///
     /// - Parameter recovery: nil for a state without its volumes, whose workers may come back.
     public static func write(
         _ recovery: ClusterRecovery?, to store: Store, through proposer: any Proposer, at now: Timestamp
-    )
-        async throws
-    {
+    ) async throws {
         if recovery != nil { try await StackKeys.removeExcluded(from: store.snapshot, through: proposer) }
-        for attempt in 1...attempts {
-            var transaction = Transaction(store.snapshot, at: now)
-            try recovery?.noteGaps(in: &transaction)
-            try turnBackupsOff(in: &transaction, restored: recovery?.backupID)
-            if let recovery, let damage = recovery.damage {
-                try transaction.noteReading(of: ClusterBackup.self, recovery.backupID, damage: damage)
-            }
-            try endReleasesWithData(in: &transaction)
-            try dropIdentityKeys(in: &transaction)
-            if recovery != nil { try endLogins(in: &transaction) }
-            if let recovery {
-                try recovery.forgetNodes(in: &transaction)
-            } else {
-                try transaction.forgetVolumeOperations()
-            }
-            do {
-                try await store.commit(transaction, through: proposer)
-                return
-            } catch let error as StoreError where error.code == .conflict && attempt < attempts { continue }
+        var transaction = Transaction(store.snapshot, at: now)
+        try recovery?.noteGaps(in: &transaction)
+        try turnBackupsOff(in: &transaction, restored: recovery?.backupID)
+        if let recovery, let damage = recovery.damage {
+            try transaction.noteReading(of: ClusterBackup.self, recovery.backupID, damage: damage)
         }
+        try endReleasesWithData(in: &transaction)
+        try dropIdentityKeys(in: &transaction)
+        if let recovery {
+            try endLogins(in: &transaction)
+            try recovery.forgetNodes(in: &transaction)
+        } else {
+            try transaction.forgetVolumeOperations()
+        }
+        try await store.commit(transaction, through: proposer)
     }
 
     /// The cluster that has made the backup may still be running, and would share its target with this one.

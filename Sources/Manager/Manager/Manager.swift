@@ -216,9 +216,6 @@ public final class Manager: Sendable {
             request, clusterID: clusterID, authority: authority, dataPathPort: dataPathPort, first: first)
     }
 
-    /// Makes the node the only manager of a state that came from a backup; who managed it before is forgotten.
-    public func takeOver(by node: Joiner) async throws { try await admission.takeOver(by: node) }
-
     /// Gives the cluster another root at once. No other node trusts it: they have to join again.
     public func replaceRoot(by next: CertificateAuthority) async throws {
         try await store.update(through: proposer, at: clock.wall) { transaction in

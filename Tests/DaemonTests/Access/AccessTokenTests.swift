@@ -195,7 +195,7 @@ import Testing
 
     @Test func accessFollowsStateChanges() async throws {
         let store = Store()
-        let proposer = Applying(store)
+        let proposer = OfflineProposer(store)
         let known = KnownAccess(store, time: HandClock())
         #expect(known.now().tokens.isEmpty)
         try await store.update(through: proposer, at: Self.start) { try $0.put(token("ci", [])) }

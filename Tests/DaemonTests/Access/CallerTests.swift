@@ -104,7 +104,7 @@ import Testing
         let store = Store()
         let told = Mutex<Set<String>>([])
         let known = KnownAccess(store, time: HandClock()) { known in told.withLock { $0 = known.revoked } }
-        let proposer = Applying(store)
+        let proposer = OfflineProposer(store)
         var certificate = ClientCertificate(
             id: "aa", createdAt: .zero, name: "jane", role: "admin", issuer: "x", expiresAt: .zero)
         for revokedAt in [nil, Timestamp.zero] {

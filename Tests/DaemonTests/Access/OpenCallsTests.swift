@@ -17,14 +17,14 @@ import Testing
         let store = Store()
         let clock = HandClock()
         let calls: OpenCalls
-        let proposer: Applying
+        let proposer: OfflineProposer
         let access: KnownAccess
         let handler: HTTPHandler
 
         init() {
             let calls = OpenCalls(time: clock)
             self.calls = calls
-            proposer = Applying(store)
+            proposer = OfflineProposer(store)
             let access = KnownAccess(store, time: clock) { calls.review($0) }
             self.access = access
             let answer: HTTPHandler = { request in

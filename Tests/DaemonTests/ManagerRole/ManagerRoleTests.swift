@@ -55,6 +55,25 @@ struct ManagerRoleTests {
         #expect(!former.isFlagSpent)
     }
 
+    /// The restored leader would add the other managers to its Raft group, and depose the leader of their cluster.
+    @Test func restoredStateHasOneManagerBeforeRaftStarts() async throws {
+        try await TestManager.run { original in
+            let folder = try TemporaryDirectory("restored")
+            let (identity, _, environment) = try await TestManager.founder(in: folder.path, original.loops)
+            var bytes: [UInt8] = []
+            for try await piece in try await original.role.backup().pieces { bytes += piece }
+            let backup = try BackupReader.read(ManagerRole.schema) { exchange(&bytes, with: []) }
+
+            try await ManagerRole.layDown(backup, for: identity, environment, root: nil, recovery: nil)
+            let store = try Store(
+                path: environment.managerFolder(of: identity).path + "/state.db",
+                keys: try environment.identityFile.dataKeys(of: identity), schema: ManagerRole.schema)
+            #expect(store.snapshot.all(Node.self).map(\.id) == [identity.nodeID])
+            #expect(store.snapshot.has(RemovedNode.self, original.identity.nodeID))
+            try store.close()
+        }
+    }
+
     /// Nobody could hear this manager, nor join it, and it could issue itself no certificate.
     @Test func aRootThatHasEndedIsReplaced() async throws {
         let now = WallClock.now()

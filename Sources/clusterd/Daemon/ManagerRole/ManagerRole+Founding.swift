@@ -13,7 +13,8 @@ extension ManagerRole {
         try await waitToLead()
         try await manager.found(
             request, clusterID: identity.clusterID, authority: authority, dataPathPort: identity.dataPathPort,
-            first: try asJoiner(request.availability ?? .active))
+            first: try Joiner(
+                founder: identity, environment.configuration, availability: request.availability ?? .active))
     }
 
     /// On the only member of a group.
@@ -22,14 +23,14 @@ extension ManagerRole {
             throw HTTPError(.internalServerError, "the first manager of the new cluster did not become its leader")
         }
     }
+}
 
-    /// This node, as one that comes into the cluster.
-    func asJoiner(_ availability: NodeAvailability) throws -> Joiner {
-        Joiner(
-            nodeID: identity.nodeID, role: .manager,
-            description: HostFacts.current.nodeDescription(environment.configuration),
-            availability: availability, address: identity.advertiseAddress,
-            dataPathAddress: identity.dataPathAddress,
+extension Joiner {
+    /// This node as the first manager of a new or restored cluster.
+    init(founder identity: NodeIdentity, _ configuration: DaemonConfiguration, availability: NodeAvailability) throws {
+        self.init(
+            nodeID: identity.nodeID, role: .manager, description: HostFacts.current.nodeDescription(configuration),
+            availability: availability, address: identity.advertiseAddress, dataPathAddress: identity.dataPathAddress,
             certificate: NodeCertificate(try identity.openCredentials().value))
     }
 }

@@ -55,10 +55,7 @@ extension ManagerRole {
             guard store.snapshot.contains(Node.self, where: isLost) else { return nil }
             // After an election all nodes count as lost, and most come back by themselves.
             try await time.sleep(for: NoticeLimits.interval)
-            // A restore may still be removing the nodes of the cluster that has made the backup.
-            if isLeading, store.snapshot.has(Node.self, identity.nodeID) {
-                await call(store.snapshot.all(Node.self, where: isLost))
-            }
+            if isLeading { await call(store.snapshot.all(Node.self, where: isLost)) }
             return .zero
         }
     }

@@ -110,35 +110,47 @@ extension ManagerRole {
 
     // MARK: Restore
 
-    /// Makes the folder of a manager that is alone with the backup's state. Nothing else is changed.
+    /// Creates the directory of a manager that is alone with the backup's state. Nothing else is changed.
+    ///
+    /// The state is changed before Raft starts. A leader adds the managers of its state to its Raft group and calls its workers, and
+    /// the cluster that has made the backup may still be running.
+    ///
+    /// - Parameter root: replaces the root of the state, which cannot issue certificates any more.
     static func layDown(
-        _ backup: Backup, for identity: NodeIdentity, _ environment: MembershipEnvironment
+        _ backup: Backup, for identity: NodeIdentity, _ environment: MembershipEnvironment,
+        root: CertificateAuthority?, recovery: ClusterRecovery?
     ) async throws {
+        let restored = Store(schema: schema)
+        restored.install(StoredState(backup.snapshot, at: backup.header.position))
+        let (proposer, time) = (OfflineProposer(restored), environment.time)
+        try await ClusterRecovery.write(recovery, to: restored, through: proposer, at: time.wall)
+        try await Admission(store: restored, proposer: proposer, clock: time)
+            .takeOver(by: try Joiner(founder: identity, environment.configuration, availability: .active))
+        if let root {
+            try await restored.update(through: proposer, at: time.wall) { try RootRotation.replace(by: root, in: &$0) }
+        }
+
+        let (snapshot, position) = restored.standing
         let directory = environment.managerFolder(of: identity).path
         let keys = try environment.identityFile.dataKeys(of: identity)
         let options = try raftOptions(of: identity, environment, isFounder: true, keys: keys)
         try await runOnThread(named: "restore") {
             try Files.createDurableDirectories(directory, mode: 0o700)
             let store = try Store(path: directory + "/state.db", keys: keys, schema: schema)
-            try store.replace(by: backup.snapshot, at: backup.header.position)
-            try RaftNode.found(
-                options, on: try ReplicatedStore(store).snapshot(), term: backup.header.position.term)
+            do {
+                try store.replace(by: snapshot, at: position)
+                try RaftNode.found(options, on: try ReplicatedStore(store).snapshot(), term: position.term)
+            } catch {
+                try? store.close()
+                throw error
+            }
             try store.close()
         }
-    }
-
-    /// Puts this node into the state that it came up with, in the place of the managers that are in it.
-    ///
-    /// - Parameter root: takes the place of the state's own, which can issue nothing any more.
-    func takeOver(with root: CertificateAuthority?, for recovery: ClusterRecovery?) async throws {
-        try await waitToLead()
-        try await ClusterRecovery.write(recovery, to: store, through: proposer, at: time.wall)
-        try await manager.takeOver(by: try asJoiner(.active))
-        if let root {
-            try await manager.replaceRoot(by: root)
+        let log = Logger("manager")
+        if root != nil {
             log.warning("the root certificate of the backup cannot be used any more and is replaced by a new one")
         }
-        log.warning("restored from a backup, this node is the only manager", ["revision": store.revision])
+        log.warning("restored from a backup, this node is the only manager", ["revision": snapshot.revision])
     }
 
     // MARK: Scrubbing
@@ -254,7 +266,7 @@ extension ManagerRole {
         CertificatePolicy.adviceOnceRootEnded(in: store.snapshot, now: time.wall)
     }
 
-    /// Takes the managers that the cluster was made anew without out of the state, once this one leads.
+    /// Removes the managers that `--force-new-cluster` has dropped from the state. A leader would add them to its Raft group again.
     func forgetFormerManagers(_ former: FormerManagers) async {
         let out = former.all.filter { former.isOut($0, of: raft.status.configuration) }
         guard !out.isEmpty else { return }

@@ -283,16 +283,16 @@ actor ManagerRole {
             channels.close { $0.purpose == .discovery }
         }
         // With an older state, the planners would take a node that has just joined for one that was removed.
-        guard change.role == .leader, leadingTerm == nil, await raft.catchUp(asLeaderOf: change.term, on: time),
-            !isStopped
+        guard change.role == .leader, leadingTerm == nil, await raft.catchUp(asLeaderOf: change.term, on: time)
         else { return }
-        leadingTerm = change.term
         reconsiderCommands()
+        await forgetFormerManagers(former)
+        guard !isStopped else { return }
+        leadingTerm = change.term
         discovery?.lead(in: change.term)
         log.info("became the leader", ["term": change.term])
         manager.startLeading(nodeClient: servers.nodes.client, backingUpTo: backupStorage(through: servers.nodes))
         environment.git?.stackChanges.wake()
-        await forgetFormerManagers(former)
     }
 
     /// The Raft member's own word counts: it is ahead of `follow`.

@@ -99,9 +99,9 @@ extension Membership {
             founding: addresses, clusterID: cluster.id, by: authority,
             validity: CertificatePolicy.validity(in: backup.snapshot), trusting: roots)
         return try await begin(identity, in: environment) {
-            try await ManagerRole.layDown(backup, for: identity, environment)
+            try await ManagerRole.layDown(backup, for: identity, environment, root: newRoot, recovery: recovery)
         } found: {
-            try await $0.takeOver(with: newRoot, for: recovery)
+            try await $0.waitToLead()
         }
     }
 
