@@ -106,7 +106,7 @@ package struct StackDefinition: Sendable {
         self.source = source
         let placed = Set(notices.map { [$0.subject, $0.key, $0.message] })
         stack.notices = notices + stack.notices.filter { !placed.contains([$0.subject, $0.key, $0.message]) }
-        variableNames.formUnion(former.variableNames ?? [])
+        variableNames.formUnion(source.knownVariableNames ?? former.variableNames ?? [])
         keep(former.stack.files.filter(project.refers))
         placeMounts(as: former.definedSpecs)
         if source.takesLabels { complete(host: source.host, labels: settings.stack.labels) }
@@ -204,8 +204,14 @@ package struct StackDefinition: Sendable {
         } else {
             release.sourceContent?.reduceToEarlierFormat()
         }
+        release.variableNames = variableNames.union(source.knownVariableNames ?? receivedVariableNames).sorted()
+        return release
+    }
+
+    /// The variables that services seem to get, because they have the same name and value.
+    private var receivedVariableNames: [String] {
         let assignments = Set(variables.map { "\($0.key)=\($0.value.value)" })
-        let received = stack.services.flatMap { service -> [String] in
+        return stack.services.flatMap { service -> [String] in
             let container = service.spec.taskTemplate.containerSpec
             let arguments: [String] = (service.build?.arguments ?? [:]).map { "\($0.key)=\($0.value)" }
             // A value that is written in the files does not come from the variable of the same name.
@@ -215,7 +221,5 @@ package struct StackDefinition: Sendable {
             names += (service.build?.secrets ?? [:]).keys
             return names
         }
-        release.variableNames = variableNames.union(received).sorted()
-        return release
     }
 }

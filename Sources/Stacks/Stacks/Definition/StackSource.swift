@@ -31,6 +31,11 @@ package struct StackSource: Codable, Sendable, Equatable {
     /// services in the files.
     var unplacedMounts: [String: [String]]?
 
+    /// The names of all variables that the source reads. Nil if services can get further ones, as from a commit or a template.
+    var knownVariableNames: [String]? {
+        inputs == nil || takesLabels || variableUse?.readsAll == true ? nil : variableUse?.names
+    }
+
     /// The values of the variables that the files were read with. A commit has none but those of its stack.
     package func variableValues() throws(ComposeError) -> [String: String] { try inputs?.values() ?? [:] }
 

@@ -19,7 +19,7 @@ package struct VariableUse: Codable, Sendable, Equatable {
     }
 
     /// The names of the variables that the definition reads; sorted.
-    private var names: [String] = []
+    private(set) var names: [String] = []
     /// Whether it also reads any other variable, as a project without Compose files does.
     var readsAll = false
     /// The digests of all stored variables, by their names.

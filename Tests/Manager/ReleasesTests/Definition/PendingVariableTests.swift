@@ -73,6 +73,29 @@ import Testing
         }
     }
 
+    @Test func variableThatOnlyAnotherEnvFileSetsIsUnused() async throws {
+        let files = ["compose.yaml": StackUsers.compose("shop", web: "env_file: .env.prod"), ".env.prod": "DEBUG=0\n"]
+        try await StackUsers.run { users in
+            try await users.store("DEBUG", "0")
+            try await users.deploy(definition: try await users.shopDefinition(of: files))
+            try await users.store("DEBUG", "1")
+            try await users.deploy(definition: try await users.shopDefinition { $0.appliesVariables = true })
+            #expect(try users.environment("shop_web") == ["DEBUG=0"])
+            #expect(try await users.shopSettings.variableStatuses == ["DEBUG": .unused])
+        }
+    }
+
+    @Test func variableThatTheOverrideNoLongerReadsIsUnused() async throws {
+        try await StackUsers.run { users in
+            try await users.store("DEBUG", "1")
+            try await users.deploy(definition: try await users.shopDefinition(of: ["compose.yaml": Self.compose]))
+            for (value, status) in [("${DEBUG}", VariableUse.Status.applied), (nil, .unused)] {
+                try await users.edit("shop") { try $0.set(["environment", "DEBUG"], of: "web", to: value) }
+                #expect(try await users.shopSettings.variableStatuses == ["DEBUG": status])
+            }
+        }
+    }
+
     @Test func applyRefusesAVariableThatABuildReads() async throws {
         try await StackUsers.run { users in
             let text = StackUsers.compose("shop", web: #"build: {args: {MODE: "${MODE:-a}"}}"#)
