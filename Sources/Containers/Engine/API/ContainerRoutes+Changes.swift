@@ -98,6 +98,12 @@ extension ContainerRoutes {
     private func restart(_ request: HTTPRequest) async throws -> HTTPResponse {
         let (record, grace, signal) = (try await find(request), try Self.grace(request), try Self.stopSignal(request))
         try Self.refuseEndedTask(record)
+        if let service = record.serviceName, record.isAlive {
+            throw EngineError(
+                .conflict,
+                "\(record.name) is a task, which cannot start again once it has stopped. "
+                    + "Run 'clusterctl service restart \(service)' to replace the tasks of its service")
+        }
         try await engine.restart(record.id, grace: grace, signal: signal)
         return HTTPResponse(.noContent)
     }

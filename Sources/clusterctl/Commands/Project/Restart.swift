@@ -7,7 +7,7 @@ enum Restart: Command {
     static let syntax = Syntax(
         path: ["restart"], summary: "Restart this directory's stack, or the named services or containers",
         positionals: [
-            .init("NAME", "Service, container, or a task such as web.1 (default all services of the stack)", .any)
+            .init("NAME", "Service or container (default all services of the stack)", .any)
         ],
         options: [ProjectStack.option, ContainerCall.time] + ConvergenceWait.options,
         notes: [
@@ -26,14 +26,25 @@ enum Restart: Command {
             try await command.run(onward, in: session)
         }
         if arguments.positionals.isEmpty { return try await restart(StackRestart.self, [ProjectStack.name(arguments)]) }
+        func restartService(_ service: Service) async throws {
+            let name = service.name ?? service.id
+            guard let stack = service.spec.stack else { return try await restart(ServiceRestart.self, [name]) }
+            try await restart(StackRestart.self, [stack, name])
+        }
         try await session.forEach(arguments.positionals) { name in
             try await session.withContainer(name, in: arguments.value("stack")) { container in
-                try await session.engine.call(.post, ["containers", container, "restart"], query: grace)
-                session.console.line(name)
-            } orService: { service in
-                let own = service.name ?? service.id
-                guard let stack = service.spec.stack else { return try await restart(ServiceRestart.self, [own]) }
-                try await restart(StackRestart.self, [stack, own])
+                do {
+                    try await session.engine.call(.post, ["containers", container, "restart"], query: grace)
+                    session.console.line(name)
+                } catch let error as EngineError where error.status == 409 {
+                    // The daemon does not restart tasks. The only replica of a service stands for the service.
+                    guard let match = try await ServiceSpelling(container).find(session), match.slot != nil,
+                        match.service.spec.mode?.replicated?.replicas == 1
+                    else { throw error }
+                    try await restartService(match.service)
+                }
+            } orService: {
+                try await restartService($0)
             }
         }
     }
