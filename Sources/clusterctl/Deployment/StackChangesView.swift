@@ -9,7 +9,11 @@ enum StackChangesView {
     /// - Parameters:
     ///   - prunes: whether services that the files no longer have are removed.
     ///   - tasks: what becomes of the tasks, by the service's name, where that is known.
-    static func lines(_ changes: StackChanges, prunes: Bool, tasks: [String: ServicePlan] = [:]) -> [String] {
+    ///   - builds: the names of the images that will be built.
+    static func lines(
+        _ changes: StackChanges, prunes: Bool, tasks: [String: ServicePlan] = [:], builds: Set<String> = []
+    ) -> [String] {
+        let rebuiltText = "its tasks are replaced if the build changes its image"
         var lines = changes.networks.map { "+ network \($0.name)" }
         lines += changes.files.map { "+ \($0.kind.rawValue) \($0.spec.name)" }
         for change in changes.services {
@@ -32,8 +36,12 @@ enum StackChangesView {
             // The managers know better: other ports, for example, replace tasks only in host mode.
             let actions = Set(tasks[change.spec.name ?? ""]?.steps.map(\.action) ?? [])
             let replaces = actions != [.stay] && change.differences.contains { $0.replacesTasks }
-            lines.append("~ service \(existing.name ?? "")  \(replaces ? "its tasks are replaced" : "its tasks stay")")
+            let otherwise = change.service.spec.namesImage(among: builds) ? rebuiltText : "its tasks stay"
+            lines.append("~ service \(existing.name ?? "")  \(replaces ? "its tasks are replaced" : otherwise)")
             lines += change.differences.map { "    \($0.path): \($0.text)" } + steps
+        }
+        for service in changes.unchanged where builds.contains(service.spec.pinnedImage.familiarName) {
+            lines.append("~ service \(service.name ?? "")  \(rebuiltText)")
         }
         lines += changes.leftOver.map { service in
             let name = service.name ?? service.id
@@ -73,7 +81,8 @@ enum StackChangesView {
         for build in builds {
             console.line(Terminal.harmless("+ image \(build.image)  built from \(build.context)"))
         }
-        for line in lines(changes, prunes: release.prunes, tasks: tasks) { console.line(line) }
+        let images = Set(builds.flatMap(\.names))
+        for line in lines(changes, prunes: release.prunes, tasks: tasks, builds: images) { console.line(line) }
         let paused = changes.unchanged.filter(\.isPaused).compactMap(\.updateText)
         console.warn(of: changes.unchanged.flatMap { $0.serviceStatus?.volumeWaits ?? [] })
         for text in paused { console.line("! service \(text)") }

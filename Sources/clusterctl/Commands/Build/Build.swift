@@ -70,7 +70,7 @@ enum Build: Command {
         do {
             let response = try await session.engine.open(
                 .post, path, query: try query(arguments, files), headers: headers, body: files.body)
-            return try await BuildOutput.print(response, to: session.console)
+            return try await BuildOutput.print(response, to: session.console, isQuiet: arguments.flag("quiet"))
         } catch let error as EngineError
             where !files.contexts.isEmpty && error.plainMessage.cut(bytes: "locate specified Dockerfile").after != nil
         {
@@ -105,7 +105,6 @@ enum Build: Command {
             query.append(("cachefrom", try JSONValue(encoding: arguments.values("cache-from")).compact))
         }
         if arguments.flag("pull") { query.append(("pull", "1")) }
-        if arguments.flag("quiet") { query.append(("q", "1")) }
         return query
     }
 

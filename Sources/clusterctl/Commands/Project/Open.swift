@@ -1,6 +1,7 @@
 import APIClient
 import Model
 import Platform
+import Stacks
 
 /// Opens the current directory's application in a browser.
 enum Open: Command {
@@ -20,6 +21,13 @@ enum Open: Command {
         }
         session.console.warn(of: listing.warnings)
         guard let first = urls.first else {
+            if let stack = services.first?.spec.stack,
+                (try? await session.engine.settings(of: stack))?.stack.staging?.isRefreshing == true
+            {
+                throw Failure(
+                    "\(stack) serves nothing, because its refresh has not succeeded",
+                    hint: "Run 'clusterctl staging refresh \(stack)'.")
+            }
             throw Failure(
                 "there is no URL to open, because no route is served and no port is published on all nodes",
                 hint: "Add the label martlet.route to a service, or run 'clusterctl port-forward SERVICE PORT'.")
