@@ -134,7 +134,8 @@ package struct VolumeGroup {
                 return "\(host) has \(name) already. Rename or remove it there, or choose another node"
             }
             return
-                "\(host) has a volume \(name.prefix(40)) already. Remove it with 'clusterctl volume rm --node \(host)', or choose another node"
+                "\(host) has a volume \(name.prefix(40)) already. "
+                + "Remove it with 'clusterctl volume rm --node \(host) \(name.prefix(255))', or choose another node"
         }
         var waiting: [(slot: String, task: PendingTask)] = []
         for slot in slots {
