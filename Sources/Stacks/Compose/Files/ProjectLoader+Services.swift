@@ -75,12 +75,13 @@ extension ProjectLoader {
         for (name, var service) in named.entries {
             guard var settings = service.fields else { continue }
             let own = service["environment"]
-            var environment = try values(
-                of: service["env_file"], isIgnored: ignoresEnvFiles, overriding: scope.folders.resolve(".env")
-            ) { variable($0) ?? own?[$0]?.text }
+            var environment = try values(of: service["env_file"], isIgnored: ignoresEnvFiles) {
+                variable($0) ?? own?[$0]?.text
+            }
             for (key, value) in own?.fields?.entries ?? [] {
                 environment[key] = value.isNull ? variable(key).map { Setting($0, at: value.place) } ?? value : value
             }
+            try applyStoredVariables(to: &environment, from: scope.folders.resolve(".env"))
             var labels = try values(of: service["label_file"], alone: "", variable)
             for (key, value) in service["labels"]?.fields?.entries ?? [] { labels[key] = value }
             if var build = settings["build"], var parts = build.fields, var words = parts["args"]?.fields {
@@ -104,23 +105,32 @@ extension ProjectLoader {
         return Setting(.fields(fields), at: project.place)
     }
 
+    /// Replaces the values that a service has from an env file by the stack's variables of the same names.
+    ///
+    /// - Parameter environment: the merged result, so that a variable counts as used only if no other setting replaces its line.
+    private mutating func applyStoredVariables(to environment: inout Fields, from path: String) throws(ComposeError) {
+        for (name, setting) in environment.entries where setting.place.file == sources.shown(path) {
+            guard let value = sources.storedVariable?(name) else { continue }
+            let stored = Setting(value, at: setting.place)
+            try count(stored, at: setting.place)
+            environment[name] = stored
+        }
+    }
+
     /// The entries of a list of env files. A file can use and replace the variables of those before it.
     ///
     /// - Parameters:
     ///   - alone: the value of a name without one. By default it is that of the variable, and the name is skipped if there is none.
     ///   - isIgnored: whether the stack's variables replace each file that `stagingFile` does not name.
-    ///   - overridden: the path of the file whose values give way to stored variables.
     private mutating func values(
-        of files: Setting?, alone: String? = nil, isIgnored: Bool = false, overriding overridden: String? = nil,
-        _ variable: @escaping (String) -> String?
+        of files: Setting?, alone: String? = nil, isIgnored: Bool = false, _ variable: @escaping (String) -> String?
     ) throws(ComposeError) -> Fields {
         var fields = Fields()
         var earlier: [String: String] = [:]
         for file in files?.list ?? [] {
             let isRead = !isIgnored || file.place.file == stagingFile.map(sources.shown)
-            let stored = isRead && (file.text ?? file["path"]?.text) == overridden ? sources.storedVariable : nil
             for entry in isRead ? try entries(of: file, earlier: earlier, variable) : variables(inPlaceOf: file) ?? [] {
-                guard let value = stored?(entry.name) ?? entry.value ?? alone ?? variable(entry.name) else { continue }
+                guard let value = entry.value ?? alone ?? variable(entry.name) else { continue }
                 let setting = Setting(value, at: entry.place)
                 try count(setting, at: file.place)
                 fields[entry.name] = setting

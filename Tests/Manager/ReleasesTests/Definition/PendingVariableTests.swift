@@ -85,6 +85,24 @@ import Testing
         }
     }
 
+    @Test func variableWhoseLineInTheEnvFileIsReplacedIsUnused() async throws {
+        let web = "env_file: [.env, .env.prod]\n    environment: {MODE: literal}"
+        let files = [
+            "compose.yaml": StackUsers.compose("shop", web: web), ".env": "HOST=a\nKEY=a\nMODE=a\nSIZE=a\n",
+            ".env.prod": "HOST=db://${HOST}\nSIZE=prod\n",
+        ]
+        try await StackUsers.run { users in
+            try await users.deploy(definition: try await users.shopDefinition(of: files))
+            for name in ["HOST", "KEY", "MODE", "SIZE"] { try await users.store(name, "new") }
+            try await users.deploy(definition: try await users.shopDefinition { $0.appliesVariables = true })
+            #expect(try users.environment("shop_web") == ["HOST=db://new", "KEY=new", "MODE=literal", "SIZE=prod"])
+            #expect(
+                try await users.shopSettings.variableStatuses == [
+                    "HOST": .applied, "KEY": .applied, "MODE": .unused, "SIZE": .unused,
+                ])
+        }
+    }
+
     @Test func variableThatTheOverrideNoLongerReadsIsUnused() async throws {
         try await StackUsers.run { users in
             try await users.store("DEBUG", "1")

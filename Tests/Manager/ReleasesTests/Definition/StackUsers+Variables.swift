@@ -23,11 +23,12 @@ extension StackUsers {
     /// The definition of `shop` from files on a user's machine.
     func shopDefinition(of files: [String: String], shell: [String: String] = [:]) async throws -> StackDefinition {
         let settings = try await shopSettings
-        let sources = ProjectSources(folder: "/work") { name in
+        var sources = ProjectSources(folder: "/work") { name in
             shell[name] ?? settings.stack.variables[name]?.value
         } read: { path, _ in
             files[String(path.dropFirst("/work/".count))].map { Array($0.utf8) }
         }
+        sources.storedVariable = { settings.stack.variables[$0]?.value }
         let project = try Project(.init(files: [], name: "shop"), from: sources)
         return try StackDefinition("shop", of: project, from: sources, settings: settings)
     }
