@@ -37,6 +37,7 @@ struct VariableChange {
         let isDue = arguments.flag("apply") && (former.variableStatuses == nil || !former.pendingVariables.isEmpty)
         guard changesOverride || edited.stack != former.stack || isDue || isForced else {
             session.console.line("The variables of \(stack) are unchanged")
+            warnOfOverridden(in: former)
             return await StackEnv.warnOfPending(in: former, session)
         }
         // Nobody may know a generated password, and the template generates another one.
@@ -175,6 +176,15 @@ struct VariableChange {
             })
     }
 
+    /// Storing a value again does not replace the one that the last deployment took from its shell.
+    private func warnOfOverridden(in settings: PushSettings) {
+        let names = values.map(\.name).filter { settings.variableStatuses?[$0] == .overridden }
+        session.console.warn(
+            of: names.map {
+                "\(stack) runs with another value of \($0), from the shell that deployed it. Deploy again from a shell that does not set it"
+            })
+    }
+
     /// Variables may precede the first deployment, so a wrong name is no error.
     private func warnOfMissingStack() async {
         guard releases.isEmpty,
@@ -202,7 +212,9 @@ struct VariableChange {
         guard !values.isEmpty, !arguments.flag("previews"), isReleased || !releases.followTemplate && !isPushed,
             let used = try await usedNames()
         else { return [] }
-        return values.map(\.name).filter { !used.contains($0) }
+        // Where the variables replace an env file, the next deployment also reads those that the last one did not have.
+        let pending = try await session.engine.settings(of: stack).pendingVariables
+        return values.map(\.name).filter { !used.contains($0) && !pending.contains($0) }
     }
 
     private func warnOfUnused() async throws {
