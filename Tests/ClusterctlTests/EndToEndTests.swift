@@ -197,7 +197,7 @@ import Testing
             ["--host", "unix://" + directory.file("none.sock"), "version"], environment: [:], console: recording.console
         )
         #expect(status == 69)
-        #expect(recording.output.hasPrefix("clusterctl  0.6.0"))
+        #expect(recording.output.hasPrefix("clusterctl  0.7.0"))
         #expect(recording.error.contains("Is the daemon running?"))
         let usage = RecordingConsole()
         #expect(await Clusterctl.run(["--host", "ftp://x", "version"], environment: [:], console: usage.console) == 64)

@@ -40,7 +40,7 @@ public struct Schema: Sendable {
             of: Node.self, wakes: [.plannersOfRow, .agentsOfRow], uniqueNames: false,
             indexes: [
                 NodeIndex.role: NodeIndex.roleKeys, NodeIndex.site: NodeIndex.siteKeys,
-                NodeIndex.roots: NodeIndex.rootKeys,
+                NodeIndex.roots: NodeIndex.rootKeys, NodeIndex.notUpgraded: NodeIndex.upgradeKeys,
             ]),
         TableSchema(
             of: Service.self, wakes: [.plannersOfRow, .agentsOfRow],

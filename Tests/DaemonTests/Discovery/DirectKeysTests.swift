@@ -88,7 +88,7 @@ import Testing
         try await TestManager.run { manager in
             let node = try await leadingNode(manager)
             for level in [CommandLevel.batches, CommandLevel.batches - 1, CommandLevel.batches] {
-                try await manager.change(manager.identity.nodeID) { $0.description.commandLevel = level }
+                try await manager.change(manager.identity.nodeID) { $0.description.protocolVersion = level }
                 try await eventually("the level") {
                     manager.raft.allowsBatches.load(ordering: .relaxed) == (level == CommandLevel.batches)
                 }

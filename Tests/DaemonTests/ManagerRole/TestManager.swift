@@ -144,7 +144,8 @@ struct TestManager: Sendable {
                     token: token, certificateRequest: Data(CertificateRequest(signedBy: key).der),
                     description: NodeDescription(
                         hostname: "new", platform: .init(architecture: "x86_64", os: "linux"), resources: Resources(),
-                        engine: EngineDescription(engineVersion: "1"), commandLevel: level), advertiseAddress: address,
+                        engine: EngineDescription(engineVersion: "1"), protocolVersion: level),
+                    advertiseAddress: address,
                     dataPathAddress: "127.0.0.1", availability: .active)))
         let message = try await channel.receive(json: JoinHostMessage.self)
         if case .refused(let reason, _)? = message { throw Refusal(reason: reason) }

@@ -324,7 +324,7 @@ import Testing
         var world = try web()
         try world.change(Node.self, "node2") {
             $0.spec.role = .manager
-            $0.description.commandLevel = CommandLevel.moves - 1
+            $0.description.protocolVersion = CommandLevel.moves - 1
         }
         try Event.drain.begin(in: &world)
         try world.settle()

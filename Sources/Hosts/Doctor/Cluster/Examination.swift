@@ -155,7 +155,7 @@ package struct Examination: Sendable {
                     "Run 'clusterctl doctor' on its host. If the host is gone for good, run 'clusterctl node rm \(node.id)'."
             )
         }
-        guard node.description.commandLevel ?? 0 >= Self.firstLevel else {
+        guard node.description.protocolVersion ?? 0 >= Self.firstLevel else {
             return Finding(
                 .warning, .nodes, on: name, "version \(node.description.engine.engineVersion) cannot be examined",
                 advice: upgrade)
@@ -176,7 +176,7 @@ package struct Examination: Sendable {
         return nodes.filter { $0.status.state == .ready }.flatMap { node in
             var findings: [Finding] = []
             // A node below the first level has the finding that it cannot be examined.
-            if node.description.commandLevel ?? 0 >= firstLevel, let newest, version(node) != version(newest) {
+            if node.description.protocolVersion ?? 0 >= firstLevel, let newest, version(node) != version(newest) {
                 let problem =
                     "version \(node.description.engine.engineVersion) is older than that of \(newest.displayName)"
                 findings.append(Finding(.warning, .nodes, on: node.displayName, problem, advice: upgrade))

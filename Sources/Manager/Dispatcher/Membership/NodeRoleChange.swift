@@ -40,7 +40,7 @@ extension Node {
 package enum NodeRoleChange {
     /// - Parameter level: the lowest `CommandLevel` of the managers.
     package static func check(promotionOf node: Node, level: Int) throws(HTTPError) {
-        guard node.description.commandLevel ?? 1 >= level else {
+        guard node.description.protocolVersion ?? 1 >= level else {
             throw refusal(
                 "node \(node.id) runs a version of clusterd that is too old to be a manager of this cluster. Upgrade it first"
             )

@@ -12,7 +12,7 @@ package enum Succession {
     package static func isSupported(_ level: Int, in snapshot: Snapshot) -> Bool {
         !snapshot.contains(Node.self) { node in
             (node.role == .manager || node.spec.role == .manager)
-                && node.description.commandLevel ?? CommandLevel.first < level
+                && node.description.protocolVersion ?? CommandLevel.first < level
         }
     }
 

@@ -73,5 +73,5 @@ public enum EngineAPI {
     public static let newest = "1.47"
     public static let oldest = "1.24"
     /// Version of Martlet, for `clusterd --version`.
-    public static let product = "0.6.0"
+    public static let product = "0.7.0"
 }

@@ -181,8 +181,8 @@ public struct NodeDescription: Codable, Sendable, Equatable {
     public var engine: EngineDescription
     /// Only in answers of the API.
     public var tlsInfo: TLSInfo?
-    /// On a manager, which changes of the state it understands; nil is the first level. Docker has no word for it.
-    public var commandLevel: Int?
+    /// The `ProtocolVersion` of its daemon. An extra field.
+    public var protocolVersion: Int?
     /// Nil from earlier versions. Docker has no word for it.
     public var hostNetwork: HostNetwork?
     /// Where the node serves the cluster's registry; nil if it does not. Docker has no word for it.
@@ -201,14 +201,14 @@ public struct NodeDescription: Codable, Sendable, Equatable {
 
     public init(
         hostname: String, platform: Platform, resources: Resources, engine: EngineDescription, tlsInfo: TLSInfo? = nil,
-        commandLevel: Int? = nil, hostNetwork: HostNetwork? = nil
+        protocolVersion: Int? = ProtocolVersion.current, hostNetwork: HostNetwork? = nil
     ) {
         self.hostname = hostname
         self.platform = platform
         self.resources = resources
         self.engine = engine
         self.tlsInfo = tlsInfo
-        self.commandLevel = commandLevel
+        self.protocolVersion = protocolVersion
         self.hostNetwork = hostNetwork
     }
 
@@ -217,7 +217,7 @@ public struct NodeDescription: Codable, Sendable, Equatable {
         case platform = "Platform"
         case resources = "Resources"
         case engine = "Engine"
-        case commandLevel = "CommandLevel"
+        case protocolVersion = "CommandLevel"
         case hostNetwork = "HostNetwork"
         case registryPort = "RegistryPort"
         case tunnelEnd = "TunnelEnd"

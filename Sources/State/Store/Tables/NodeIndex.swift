@@ -11,6 +11,8 @@ enum NodeIndex {
     static let site = "site"
     /// All nodes, by the root certificates that they use.
     static let roots = "roots"
+    /// Nodes that run a previous release. Its only key is its name.
+    static let notUpgraded = "not-upgraded"
 
     static func roleKeys(of node: Node) -> [String] {
         let isManager = node.spec.role == .manager || node.currentRole == .manager
@@ -28,6 +30,11 @@ enum NodeIndex {
 
     static func rootKeys(of node: Node) -> [String] { [node.certificate.map(key) ?? ""] }
 
+    static func upgradeKeys(of node: Node) -> [String] {
+        node.description.protocolVersion ?? 0 < ProtocolVersion.current && node.status.reason != .left
+            ? [notUpgraded] : []
+    }
+
     fileprivate static func key(of certificate: NodeCertificate) -> String {
         ([certificate.issuer] + Set(certificate.trusted).sorted()).joined(separator: " ")
     }
@@ -36,6 +43,12 @@ enum NodeIndex {
 extension Snapshot {
     /// Managers, nodes that change their role, and nodes that have never registered, sorted by id.
     public var nodesWithRoleToPlan: [Node] { indexed(Node.self, by: NodeIndex.role, NodeIndex.planned) }
+
+    /// Whether a node still runs a previous release. Meanwhile, nodes write and send only what the last release understands.
+    public var isUpgrading: Bool { !table(Node.self).groups(in: NodeIndex.notUpgraded).isEmpty }
+
+    /// The nodes that hold up the upgrade, sorted by id. A node that is down counts until it is upgraded or removed.
+    public var nodesToUpgrade: [Node] { indexed(Node.self, by: NodeIndex.notUpgraded, NodeIndex.notUpgraded) }
 
     /// False if all nodes are in one site, and none has an address inside the tunnels between sites.
     public var mayNeedTunnels: Bool { table(Node.self).groups(in: NodeIndex.site).count > 1 }

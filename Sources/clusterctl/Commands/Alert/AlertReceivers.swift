@@ -83,7 +83,7 @@ enum AlertReceivers: Command {
         if receiver.hasLaterSettings {
             let nodes = try await session.engine.nodes()
             let leader = nodes.first { $0.managerStatus?.leader == true }
-            guard leader.map({ $0.description.commandLevel ?? 0 >= settingsLevel }) ?? true else {
+            guard leader.map({ $0.description.protocolVersion ?? 0 >= settingsLevel }) ?? true else {
                 throw Failure(
                     "the leader does not support such a receiver yet", hint: "Upgrade clusterd on all managers first.")
             }

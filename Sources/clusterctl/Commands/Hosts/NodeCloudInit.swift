@@ -31,7 +31,7 @@ enum NodeCloudInit: Command {
         }
         let invitation = try await session.engine.joinInvitation()
         let managers = try await session.engine.nodes().filter { $0.managerStatus != nil }
-        if let old = managers.first(where: { $0.description.commandLevel ?? 0 < tokenLevel }) {
+        if let old = managers.first(where: { $0.description.protocolVersion ?? 0 < tokenLevel }) {
             throw Failure(
                 "the manager \(old.displayName) does not know tokens that expire",
                 hint: "Run 'clusterctl cluster upgrade' first.")

@@ -188,11 +188,11 @@ struct RaftMembers: MemberGroup {
         let members = configuration.voters + configuration.outgoing + configuration.learners
         let nodes = named(Array(Set(members))).map(\.node)
         let isComplete = nodes.count == Set(members.map(\.id)).count
-        let level = nodes.map { $0.description.commandLevel ?? CommandLevel.first }.min() ?? CommandLevel.first
+        let level = nodes.map { $0.description.protocolVersion ?? CommandLevel.first }.min() ?? CommandLevel.first
         // A manager that founds or restores a cluster plans before it is in the state.
         if !isComplete, members.allSatisfy({ $0.id == raft.id }), !members.isEmpty { return (CommandLevel.current, []) }
         guard isComplete else { return (CommandLevel.first, ["the manager that is joining"]) }
-        let lagging = nodes.filter { ($0.description.commandLevel ?? CommandLevel.first) == level }
+        let lagging = nodes.filter { ($0.description.protocolVersion ?? CommandLevel.first) == level }
         return (level, lagging.map { $0.spec.name ?? $0.description.hostname }.sorted())
     }
 

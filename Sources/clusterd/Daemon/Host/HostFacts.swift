@@ -51,7 +51,7 @@ struct HostFacts: Sendable {
                     .init(type: "Network", name: "host"), .init(type: "Network", name: "overlay"),
                     .init(type: "Volume", name: "local"),
                 ]),
-            commandLevel: CommandLevel.current, hostNetwork: .current())
+            hostNetwork: .current())
         description.containerMemory =
             SystemReserve(ofMemory: memoryBytes, reserving: configuration.systemMemory).containerMemory
         return description

@@ -74,7 +74,8 @@ extension ManagerRole {
         guard try JSON.encode(request.description).count <= Limits.descriptionBytes else {
             throw HTTPError(.badRequest, "the description of the node is larger than \(Limits.descriptionBytes) bytes")
         }
-        guard role != .manager || request.description.commandLevel ?? CommandLevel.first >= members.level().level else {
+        guard role != .manager || request.description.protocolVersion ?? CommandLevel.first >= members.level().level
+        else {
             throw HTTPError(
                 .badRequest,
                 "this host runs a version of clusterd that is too old to be a manager of this cluster. Upgrade it first, or join "

@@ -160,7 +160,7 @@ import Testing
     @Test func noTaskIsHeldWhileAnEarlierManagerCouldLead() throws {
         var web = try UpdatedService(.replicated(1))
         try web.world.change(Node.self, "node1") { node in
-            (node.spec.role, node.description.commandLevel) = (.manager, CommandLevel.heldTasks - 1)
+            (node.spec.role, node.description.protocolVersion) = (.manager, CommandLevel.heldTasks - 1)
         }
         try web.deploy("bb:2")
         try web.world.reconcile()

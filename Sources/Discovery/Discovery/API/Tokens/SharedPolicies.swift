@@ -24,7 +24,7 @@ extension Snapshot {
 
     /// Others would take such a rule for one that allows nothing, and lose the names when they write it.
     fileprivate var allManagersKnowNames: Bool {
-        managers.allSatisfy { $0.description.commandLevel ?? CommandLevel.first >= CommandLevel.namedRights }
+        managers.allSatisfy { $0.description.protocolVersion ?? CommandLevel.first >= CommandLevel.namedRights }
     }
 
     /// All that the token may do at present.

@@ -49,12 +49,12 @@ import Testing
         let policy = #"{"Name":"web","Rules":"service \"web\" { policy = \"write\" }"}"#
         var manager = makeNode("id1", "host1")
         manager.spec.role = .manager
-        manager.description.commandLevel = CommandLevel.namedRights - 1
+        manager.description.protocolVersion = CommandLevel.namedRights - 1
         try await member.put(manager)
         let refused = try await member.ask(.put, "/v1/acl/policy", policy)
         #expect(refused.status == 500 && refused.text.contains("Upgrade clusterd"), "\(refused.text)")
         #expect(member.store.snapshot.all(SharedPolicy.self).isEmpty)
-        manager.description.commandLevel = CommandLevel.namedRights
+        manager.description.protocolVersion = CommandLevel.namedRights
         try await member.put(manager)
         #expect(try await member.ask(.put, "/v1/acl/policy", policy).status == 200)
     }
