@@ -236,63 +236,6 @@ struct SchedulerTests {
         #expect(Scheduler.place(tasks, on: [rejecting]).map(\.nodeID) == ["a", "a", "a"])
     }
 
-    /// An earlier version starts a container without the volume that it does not know.
-    @Test func anEarlierVersionGetsNoTaskThatItWouldMisread() throws {
-        var former = Self.node("a")
-        former.traits.isOfFirstRelease = true
-        var spec = TaskSpec(containerSpec: ContainerSpec(image: "db:1"))
-        #expect(!spec.isBeyondFirstRelease)
-        spec.containerSpec?.mounts = [Mount(type: .volume, source: "data", target: "/data")]
-        let task = PendingTask(
-            id: "t", serviceID: "s", isBeyondFirstRelease: spec.isBeyondFirstRelease)
-        #expect(Scheduler.place([task], on: [former, Self.node("b", tasks: ["db": 5])]).map(\.nodeID) == ["b"])
-        let explanations = Self.explanations(Scheduler.place([task], on: [former]))
-        #expect(explanations.first?.contains("1 node to be upgraded first") == true)
-        #expect(Scheduler.place(Self.tasks(1), on: [former]).map(\.nodeID) == ["a"])
-    }
-
-    @Test func volumeWithASeedNeedsANodeThatFillsIt() {
-        var mount = Mount(type: .volume, source: "data", target: "/data")
-        mount.volumeOptions = Mount.VolumeOptions()
-        mount.volumeOptions?.seed = VolumeSeed()
-        var spec = TaskSpec(containerSpec: ContainerSpec(image: "db:1"))
-        spec.containerSpec?.mounts = [mount]
-        let task = PendingTask(
-            ClusterTask(id: "t", createdAt: .zero, spec: spec, serviceID: "s", serviceName: "s", slot: 1))
-        var node = Self.node("a")
-        node.traits.features = .current
-        #expect(Self.explanations(Scheduler.place([task], on: [node])).first?.contains("to be upgraded first") == true)
-        node.traits.dispatchLevel = DispatchLevel.current
-        #expect(Scheduler.place([task], on: [node]).map(\.nodeID) == ["a"])
-    }
-
-    /// Others would mount the whole volume.
-    @Test func partOfAVolumeGoesToNodesThatMountParts() throws {
-        var mount = Mount(type: .volume, source: "data", target: "/data")
-        mount.volumeOptions = Mount.VolumeOptions()
-        mount.volumeOptions?.subpath = "part"
-        var spec = TaskSpec(containerSpec: ContainerSpec(image: "db:1"))
-        spec.containerSpec?.mounts = [mount]
-        let task = ClusterTask(
-            id: "t", createdAt: .zero, spec: spec, serviceID: "s", serviceName: "db", slot: 1, nodeID: nil)
-        var node = Self.node("b", tasks: ["db": 5])
-        node.traits.features = .current
-        #expect(Scheduler.place([PendingTask(task)], on: [Self.node("a"), node]).map(\.nodeID) == ["b"])
-    }
-
-    /// Others would refuse the task.
-    @Test func taskWithDevicesGoesToNodesThatKnowThem() throws {
-        var spec = TaskSpec(containerSpec: ContainerSpec(image: "train:1"))
-        spec.containerSpec?.hostOptions = HostOptions()
-        spec.containerSpec?.hostOptions?.deviceRequests = [.named(["nvidia.com/gpu=0"])]
-        let task = ClusterTask(
-            id: "t", createdAt: .zero, spec: spec, serviceID: "s", serviceName: "train", slot: 1, nodeID: nil)
-        var (former, node) = (Self.node("a"), Self.node("b", tasks: ["train": 5]))
-        former.traits.features = DispatchFeatures.current.subtracting(.devices)
-        node.traits.features = .current
-        #expect(Scheduler.place([PendingTask(task)], on: [former, node]).map(\.nodeID) == ["b"])
-    }
-
     @Test func taskOfAnEncryptedNetworkGoesToNodesThatEncrypt() throws {
         var task = PendingTask(id: "t", serviceID: "s")
         task.isEncrypted = true
@@ -307,9 +250,9 @@ struct SchedulerTests {
 
     @Test func taskOfANetworkWithIPv6GoesToNodesThatHaveIt() throws {
         var task = PendingTask(id: "t", serviceID: "s")
-        task.features = [.ipv6]
+        task.abilities = [.ipv6]
         var node = Self.node("b", tasks: ["s": 5])
-        node.traits.features = [.ipv6]
+        node.traits.abilities = [.ipv6]
         #expect(Scheduler.place([task], on: [Self.node("a"), node]).map(\.nodeID) == ["b"])
         #expect(Scheduler.place([task], on: [Self.node("a")]).map(\.nodeID) == [nil])
         let reasons = try Scheduler.examine(task, on: [Self.node("a"), node]).map(\.objections)

@@ -18,11 +18,6 @@ public struct ConstraintSet: Sendable, Equatable {
         self.constraints = constraints
     }
 
-    /// Whether managers before `CommandLevel.workloads` could not read one of them.
-    public var isBeyondEarlierManagers: Bool {
-        constraints.contains { $0.comparison != .equal && $0.comparison != .notEqual }
-    }
-
     /// Whether the node meets all of them.
     public func isSatisfied(by node: NodeTraits) -> Bool {
         constraints.allSatisfy { $0.isSatisfied(by: node) }

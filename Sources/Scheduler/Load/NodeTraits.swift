@@ -13,13 +13,10 @@ public struct NodeTraits: Sendable, Equatable {
     public var unavailability: String?
     /// Whether it takes tasks that are bound to its volumes, although it may take no others.
     public var takesBoundTasks = false
-    public var isOfFirstRelease: Bool
-    /// Features of its agent.
-    public var features: DispatchFeatures = []
-    public var dispatchLevel = 0
+    public var abilities: Set<HostAbility> = []
     /// Whether it can encrypt what containers send to other nodes.
     public var encrypts = false
-    public var isolation = NodeIsolation.ofEarlierVersion
+    public var isolation = NodeIsolation.unreported
     /// Nil for the first site.
     public var site: String?
     /// The messages of its `NodeCondition`s.
@@ -28,8 +25,7 @@ public struct NodeTraits: Sendable, Equatable {
     public init(
         id: String, hostname: String, role: NodeRole = .worker,
         platform: NodeDescription.Platform = NodeDescription.Platform(architecture: nil, os: nil),
-        labels: [String: String] = [:], engineLabels: [String: String] = [:], takesTasks: Bool = true,
-        isOfFirstRelease: Bool = false
+        labels: [String: String] = [:], engineLabels: [String: String] = [:], takesTasks: Bool = true
     ) {
         self.id = id
         self.hostname = hostname
@@ -38,7 +34,6 @@ public struct NodeTraits: Sendable, Equatable {
         self.labels = labels
         self.engineLabels = engineLabels
         unavailability = takesTasks ? nil : "not available"
-        self.isOfFirstRelease = isOfFirstRelease
     }
 
     /// Ready, and neither paused nor drained.
@@ -48,11 +43,10 @@ public struct NodeTraits: Sendable, Equatable {
         self.init(
             id: node.id, hostname: node.description.hostname, role: node.spec.role,
             platform: node.description.platform, labels: node.spec.labels ?? [:],
-            engineLabels: node.description.engine.labels ?? [:], isOfFirstRelease: node.isOfFirstRelease)
+            engineLabels: node.description.engine.labels ?? [:])
         unavailability = node.unavailability
         takesBoundTasks = node.status.state == .ready && node.keepsBoundTasks
-        features = node.features ?? []
-        dispatchLevel = node.dispatchLevel ?? 0
+        abilities = Set(node.abilities ?? [])
         encrypts = node.description.tunnelEnd != nil
         site = node.site
         conditions = node.conditions?.map(\.message) ?? []

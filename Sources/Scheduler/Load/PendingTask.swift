@@ -11,13 +11,9 @@ public struct PendingTask: Sendable, Equatable {
     /// The only node it may go to (tasks of global services); nil: any.
     public var nodeID: String?
     public var image: String?
-    /// Whether a node of the first release would leave out something that the task needs.
-    public var isBeyondFirstRelease: Bool
     public var companions: Companions
-    /// Features that the node's agent must have.
-    public var features: DispatchFeatures = []
-    /// The lowest `DispatchLevel` of its node.
-    public var dispatchLevel = 0
+    /// What the node's host must have.
+    public var abilities: Set<HostAbility> = []
     /// Whether it is on an encrypted network.
     public var isEncrypted = false
     /// The isolation of its container, and of the other members of its group.
@@ -34,7 +30,7 @@ public struct PendingTask: Sendable, Equatable {
     public init(
         id: String, serviceID: String, reservation: Reservation = .none, placement: Placement? = nil,
         hostPorts: [HostPort] = [], nodeID: String? = nil, image: String? = nil,
-        isBeyondFirstRelease: Bool = false, companions: Companions = .none
+        companions: Companions = .none
     ) {
         self.id = id
         self.serviceID = serviceID
@@ -43,7 +39,6 @@ public struct PendingTask: Sendable, Equatable {
         self.hostPorts = hostPorts
         self.nodeID = nodeID
         self.image = image
-        self.isBeyondFirstRelease = isBeyondFirstRelease
         self.companions = companions
     }
 
@@ -51,24 +46,11 @@ public struct PendingTask: Sendable, Equatable {
         self.init(
             id: task.id, serviceID: task.serviceID, reservation: Reservation(task.spec.resources?.reservations),
             placement: task.spec.placement, hostPorts: HostPort.all(in: task.ports), nodeID: task.nodeID,
-            image: task.spec.containerSpec?.image, isBeyondFirstRelease: task.spec.isBeyondFirstRelease,
+            image: task.spec.containerSpec?.image,
             companions: companions)
         let isolation = task.spec.isolationDemand
         if !isolation.isEmpty { isolations = [isolation] }
-        if task.mainTask != nil { features.insert(.groups) }
-        if task.spec.mountsVolumeParts { features.insert(.volumeParts) }
-        if task.spec.containerSpec?.mounts?.contains(where: \.hasSnapshots) == true {
-            features.formUnion([.volumeOrders, .btrfs])
-        }
-        if !task.spec.mountedImages.isEmpty { features.insert(.imageMounts) }
-        dispatchLevel = task.spec.dispatchLevel
-        if task.spec.hasNoNetwork { features.insert(.noNetwork) }
-        if task.spec.hasSecretVariables { dispatchLevel = max(dispatchLevel, DispatchLevel.secretVariables) }
-        if task.spec.identityAudience != nil { dispatchLevel = max(dispatchLevel, DispatchLevel.identities) }
-        if task.spec.usesDiscovery { dispatchLevel = max(dispatchLevel, DispatchLevel.taskDiscovery) }
-        if task.spec.requestsDevices { features.insert(.devices) }
-        if task.spec.checks != nil { dispatchLevel = max(dispatchLevel, DispatchLevel.taskChecks) }
-        if let limit = task.volumeLimit { features.formUnion(limit.features(for: task.spec)) }
+        if task.spec.containerSpec?.mounts?.contains(where: \.hasSnapshots) == true { abilities.insert(.btrfs) }
     }
 
     /// Limits the task to nodes of these platforms. If none of its present platforms is among them, it keeps those.
@@ -85,9 +67,9 @@ public struct PendingTask: Sendable, Equatable {
     func asksTheSame(as other: PendingTask) -> Bool {
         serviceID == other.serviceID && reservation == other.reservation && hostPorts == other.hostPorts
             && placement == other.placement && image == other.image
-            && isBeyondFirstRelease == other.isBeyondFirstRelease && companions == other.companions
-            && features == other.features && isEncrypted == other.isEncrypted && isolations == other.isolations
-            && dispatchLevel == other.dispatchLevel && need == other.need && keepsData == other.keepsData
+            && companions == other.companions
+            && abilities == other.abilities && isEncrypted == other.isEncrypted && isolations == other.isolations
+            && need == other.need && keepsData == other.keepsData
             && failures == other.failures
     }
 }

@@ -18,9 +18,7 @@ struct NodeColumns {
     struct Demand: Hashable {
         let constraints: [String]
         let platforms: [NodeDescription.Platform]
-        let isBeyondFirstRelease: Bool
-        let features: DispatchFeatures
-        let dispatchLevel: Int
+        let abilities: Set<HostAbility>
         let isEncrypted: Bool
         let isolations: [IsolationDemand]
         let isBoundToData: Bool
@@ -28,9 +26,7 @@ struct NodeColumns {
         init(_ task: PendingTask) {
             constraints = task.placement?.constraints ?? []
             platforms = task.placement?.platforms ?? []
-            isBeyondFirstRelease = task.isBeyondFirstRelease
-            features = task.features
-            dispatchLevel = task.dispatchLevel
+            abilities = task.abilities
             isEncrypted = task.isEncrypted
             isolations = task.isolations
             isBoundToData = task.isBoundToData

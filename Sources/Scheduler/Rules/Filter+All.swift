@@ -5,7 +5,7 @@ import Platform
 extension Filter {
     /// All hard rules. A waiting task names the first one that each node breaks, so those that need a person come first.
     static let all: [Filter] = [
-        availability, platform, version, encryption, ipv6, btrfs, isolation, constraints, with, apart, cpus, memory,
+        availability, platform, encryption, ipv6, btrfs, isolation, constraints, with, apart, cpus, memory,
         otherResources, hostPorts, replicasPerNode,
     ]
 
@@ -26,14 +26,6 @@ extension Filter {
             return [Objection("is \(name), which its image, its platform or a member of its group rules out")]
         })
 
-    private static let version = Filter(
-        basis: .traits,
-        summary: { "\($0.nodes) to be upgraded first, for options that the version there does not know" },
-        check: { request, node in
-            guard node.traits.isTooOld(for: request.task) else { return [] }
-            return [Objection("has to be upgraded first, for options that its version does not know")]
-        })
-
     private static let encryption = Filter(
         basis: .traits, applies: { $0.isEncrypted },
         summary: { "no encryption on \($0.nodes): install wireguard-tools there" },
@@ -43,28 +35,27 @@ extension Filter {
         })
 
     private static let ipv6 = Filter(
-        basis: .traits, applies: { $0.features.contains(.ipv6) }, summary: { "no IPv6 for containers on \($0.nodes)" },
+        basis: .traits, applies: { $0.abilities.contains(.ipv6) }, summary: { "no IPv6 for containers on \($0.nodes)" },
         check: { _, node in
-            let text = "has no IPv6 for containers: its kernel has it disabled, or its version is an earlier one"
-            return node.traits.features.contains(.ipv6) ? [] : [Objection(text)]
+            let text = "has no IPv6 for containers: its kernel has it disabled"
+            return node.traits.abilities.contains(.ipv6) ? [] : [Objection(text)]
         })
 
     private static let btrfs = Filter(
-        basis: .traits, applies: { $0.features.contains(.btrfs) },
+        basis: .traits, applies: { $0.abilities.contains(.btrfs) },
         summary: { "no volumes of the driver martlet on \($0.nodes): install btrfs-progs there" },
-        check: { request, node in
-            // An old version does not report whether it has the programs.
-            guard !node.traits.features.contains(.btrfs), !node.traits.isTooOld(for: request.task) else { return [] }
+        check: { _, node in
+            guard !node.traits.abilities.contains(.btrfs) else { return [] }
             return [Objection("cannot keep volumes of the driver martlet: install btrfs-progs there")]
         })
 
     private static let isolation = Filter(
-        basis: .traits, applies: { $0.features.contains(.policies) || !$0.isolations.isEmpty },
+        basis: .traits, applies: { $0.abilities.contains(.bridgeFiltering) || !$0.isolations.isEmpty },
         summary: { "\($0.causes) on \($0.nodes)" },
         check: { request, node in
             let lack: String? =
-                request.task.features.contains(.policies) && !node.traits.features.contains(.policies)
-                ? "no network policies (they need a newer clusterd, and the kernel module br_netfilter)"
+                request.task.abilities.contains(.bridgeFiltering) && !node.traits.abilities.contains(.bridgeFiltering)
+                ? "no network policies (they need the kernel module br_netfilter)"
                 : request.task.isolations.compactMap(node.traits.isolation.lack).first
             guard let lack else { return [] }
             return [Objection("has \(lack)", cause: lack)]
@@ -155,14 +146,6 @@ extension Filter {
                 "\(amount(asked - free))\(resource) short (needs \(amount(asked)), free \(amount(free)))", cause: cause,
                 shortage: asked - free)
         ]
-    }
-}
-
-extension NodeTraits {
-    /// Whether the node's version would leave out something that the task needs.
-    fileprivate func isTooOld(for task: PendingTask) -> Bool {
-        task.isBeyondFirstRelease && isOfFirstRelease || dispatchLevel < task.dispatchLevel
-            || !task.features.subtracting([.ipv6, .btrfs, .policies]).isSubset(of: features)
     }
 }
 

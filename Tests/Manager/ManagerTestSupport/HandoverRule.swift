@@ -61,11 +61,7 @@ struct HandoverRule {
         let waiting = before.tasks(ofService: service.id).filter {
             Slot.key(of: $0) == Slot.key(of: task) && $0.desiredState <= .running && $0.status.error != nil
         }
-        if waiting.contains(where: { $0.status.state == .new || $0.status.state == .pending && $0.movesFrom == nil }),
-            node.status.state != .down || TaskFactory.isDirty(task, in: service, before)
-        {
-            return true
-        }
-        return !Succession.isSupported(CommandLevel.moves, in: before)
+        return waiting.contains { $0.status.state == .new || $0.status.state == .pending && $0.movesFrom == nil }
+            && (node.status.state != .down || TaskFactory.isDirty(task, in: service, before))
     }
 }

@@ -229,9 +229,11 @@ struct TestCluster: Sendable {
     func state(of task: String) -> TaskState? { snapshot.get(ClusterTask.self, task)?.status.state }
 
     static func node(_ id: String, address: String = "192.0.2.1", state: NodeState = .ready) -> Node {
-        Node(
+        var node = Node(
             id: id, createdAt: start, spec: NodeSpec(role: .worker), description: description(id),
             status: NodeStatus(state: state, address: address), dataPathAddress: address)
+        node.abilities = [.ipv6, .bridgeFiltering, .rsync, .restic]
+        return node
     }
 
     static func description(_ hostname: String) -> NodeDescription {

@@ -29,8 +29,6 @@ struct World {
     var unhealthy: Set<String> = []
     /// Images whose tasks run to an end, and do not fail.
     var finite: Set<String> = []
-    /// False while a manager of an earlier version is taken to be left.
-    var storesVolumes = true
     private var watch: InvariantWatch
     /// The state that the last round of the planners has looked at, and the earliest time for which they have asked to run again.
     private var planned: (revision: UInt64, deadline: Timestamp?)?
@@ -86,6 +84,7 @@ struct World {
             id: id, createdAt: now, spec: NodeSpec(role: .worker), description: description,
             status: NodeStatus(state: .ready, address: "192.0.2.1"), dataPathAddress: "192.0.2.1")
         node.features = .current
+        node.abilities = [.ipv6, .bridgeFiltering, .rsync, .restic]
         let made = node
         try commit { try $0.put(made) }
         machines[id] = Machine()
@@ -127,8 +126,7 @@ struct World {
     /// One round of planners; `batches` nil commits all of it.
     mutating func reconcile(batches: Int? = nil, size: Int = Command.writesLimit) throws {
         let before = store.snapshot
-        let draft = reconciler.plan(
-            before, .all, storesVolumes: storesVolumes, now: now, monotonic: elapsed, identifiers: ids)
+        let draft = reconciler.plan(before, .all, now: now, monotonic: elapsed, identifiers: ids)
         planned = (store.revision, draft.deadlines.values.min())
         try apply(draft.transaction, batches: batches, size: size)
         watch.check(before, store.snapshot, at: elapsed)

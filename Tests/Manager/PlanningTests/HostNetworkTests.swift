@@ -44,23 +44,6 @@ import Testing
         #expect(world.snapshot.get(Service.self, "exporter")?.spec.attachedNetworks.map(\.target) == [network])
     }
 
-    /// Others would let it reach the outside.
-    @Test func nodesOfEarlierVersionsGetNoTaskWithoutANetwork() throws {
-        var world = try World(seed: 7, nodes: 2)
-        try world.change(Node.self, "node1") { $0.features = DispatchFeatures.current.subtracting(.noNetwork) }
-        let now = world.now
-        let spec = ServiceSpec(
-            name: "sealed",
-            taskTemplate: TaskSpec(containerSpec: ContainerSpec(image: "bb:1"), networks: [.init(target: "none")]),
-            mode: .replicated(3))
-        try world.commit { tx in
-            let rules = ServiceRules(view: try AccessView(tx.snapshot, tokenID: nil))
-            try tx.put(try rules.create(spec, id: "sealed", at: now))
-        }
-        try world.settle()
-        #expect(world.running("sealed").map(\.nodeID) == ["node2", "node2", "node2"])
-    }
-
     @Test(arguments: [
         (#"[{"Target":"host"},{"Target":"app"}]"#, "", "can have no other networks"),
         (#"[{"Target":"host"}]"#, #","EndpointSpec":{"Ports":[{"TargetPort":80}]}"#, "Leave out published ports"),
@@ -71,8 +54,6 @@ import Testing
         try await TestAPI.run { api in
             try await api.cluster.addNetwork("app", subnet: "10.1.0.0/24", vni: 5000)
             let body = TestAPI.service("x", task: #","Networks":\#(networks)"#, more: more)
-            #expect(try await api.call(.post, "/services/create", body).status == 503)
-            api.cluster.members.set(level: CommandLevel.noNetwork)
             let answer = try await api.call(.post, "/services/create", body)
             #expect(answer.status >= 400 && answer.text.contains(words), "\(answer.text)")
         }

@@ -12,7 +12,7 @@ import Testing
 @Suite(.timeLimit(.minutes(10)), .besideOthers) struct IPv6NetworkTests {
     @Test func tasksHaveAnAddressOfEachKindOnNodesWithIPv6() throws {
         var world = try World(seed: 7, nodes: 2)
-        try world.change(Node.self, "node1") { $0.features = DispatchFeatures.current.subtracting(.ipv6) }
+        try world.change(Node.self, "node1") { $0.abilities = [] }
         let now = world.now
         try world.commit { tx in
             var network = Network(

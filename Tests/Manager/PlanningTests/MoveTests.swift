@@ -319,15 +319,4 @@ import Testing
         try world.settle()
         #expect(world.running("web").map(\.id) == [second?.id])
     }
-
-    @Test func tasksStopAtOnceWhileAManagerOfAnEarlierVersionIsLeft() throws {
-        var world = try web()
-        try world.change(Node.self, "node2") {
-            $0.spec.role = .manager
-            $0.description.protocolVersion = CommandLevel.moves - 1
-        }
-        try Event.drain.begin(in: &world)
-        try world.settle()
-        #expect(world.spread("web") == ["node2": 3] && live(world).allSatisfy { $0.movesFrom == nil })
-    }
 }

@@ -196,7 +196,6 @@ import Testing
         plain.checks = nil
         plain.resources?.reservations?.genericResources = nil
         var world = try World(seed: 3, nodes: 1)
-        try world.change(Node.self, "node1") { $0.dispatchLevel = DispatchLevel.current }
         let (now, first) = (world.now, plain)
         try world.commit {
             try $0.put(Service(id: "web", createdAt: now, spec: ServiceSpec(name: "web", taskTemplate: first)))

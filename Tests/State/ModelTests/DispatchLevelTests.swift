@@ -20,13 +20,6 @@ struct DispatchLevelTests {
         #expect(DispatchFeatures.current.union([.btrfs, .proxy]).rawValue == 0xFFFF_FF7F)
     }
 
-    @Test func abilitiesOfReleasedNodesFollowFromTheirFeatures() {
-        let released = node([.volumeOrders, .btrfs])
-        #expect(!released.reaches(dispatchLevel: DispatchLevel.folders))
-        #expect(released.has(.btrfs) && released.has(.rsync))
-        #expect(!released.has(.haproxy) && !released.has(.ipv6))
-    }
-
     @Test func announcedAbilitiesAreCompleteAndUnknownOnesAreKept() throws {
         let written = try JSON.encode(
             node(.current, level: 7, abilities: [.restic, HostAbility(rawValue: "zfs")]))

@@ -112,7 +112,7 @@ struct VolumeChoices {
                 snapshot.service(usingSlot: slot) == nil
                     && snapshot.service(ofSlot: slot).map { services.contains($0.id) } == true
             }
-            draft.put(volume: record)
+            draft.put(record)
         }
     }
 
@@ -145,7 +145,7 @@ struct VolumeChoices {
         }
         for var record in known where absent.contains(record.volume.name) {
             (record.state, record.volume.size) = (.requested, nil)
-            draft.put(volume: record)
+            draft.put(record)
         }
         VolumeBinder.bind(task, on: node, as: .requested, &draft)
         draft.confirmPrimary(of: draft.snapshot.volumes(boundTo: volumes.slot).filter { $0.nodeID == node.id })
@@ -163,7 +163,7 @@ struct VolumeChoices {
         while case let copies = unusedCopies(), !copies.isEmpty {
             for var record in copies {
                 record.isReleased = true
-                draft.put(volume: record)
+                draft.put(record)
             }
             released += copies
         }

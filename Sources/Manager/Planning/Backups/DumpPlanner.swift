@@ -15,7 +15,7 @@ enum DumpPlanner {
                 return advance(load, on: record.nodeID, &draft)
             }
             record.loads = loads.isEmpty ? nil : loads
-            draft.put(volume: record)
+            draft.put(record)
         }
     }
 
@@ -25,14 +25,14 @@ enum DumpPlanner {
         for var record in draft.snapshot.volumesWithLoads where record.nodeID == operation.targetID {
             let rest = (record.loads ?? []).filter { !slots.contains($0.slot) }
             record.loads = rest.isEmpty ? nil : rest
-            draft.put(volume: record)
+            draft.put(record)
         }
         for var load in operation.loads ?? [] {
             guard var record = draft.snapshot.volume(load.volume, on: operation.targetID) else { continue }
             if let error = operation.error { load.block(because: "its restore has failed: \(error). Fix the cause") }
             load.restoredAt = operation.restoreTime
             record.loads = (record.loads ?? []) + [load]
-            draft.put(volume: record)
+            draft.put(record)
         }
     }
 
@@ -85,8 +85,6 @@ enum DumpPlanner {
         else { return load }
         if service.spec.loadCommand == nil {
             load.block(because: "its dump is not loaded. Give the service the label \(BackupLabel.load)")
-        } else if snapshot.read(Node.self, nodeID, { $0.reaches(dispatchLevel: DispatchLevel.dumpLoads) }) == false {
-            load.block(because: "\(snapshot.hostname(of: nodeID)) cannot load a dump. Upgrade clusterd there")
         } else if !load.files.isEmpty {
             emptyFiles(of: &load, service, on: nodeID, &draft)
         }

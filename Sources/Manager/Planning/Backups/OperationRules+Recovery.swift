@@ -83,13 +83,6 @@ extension OperationRules {
         let contains = { (outer: VolumeBackup, inner: VolumeBackup) in
             outer.id != inner.id && Files.isWithin(inner.volume.name, outer.volume.name)
         }
-        guard
-            target.reaches(dispatchLevel: DispatchLevel.dataGuard)
-                || !folders.contains(where: { a in folders.contains { contains(a, $0) } })
-        else {
-            throw Refusal(
-                .invalid, "\(target.description.hostname) runs an earlier version of clusterd. Upgrade it first")
-        }
         // The backup of a folder has the files of those inside it, unless theirs is newer.
         let fetched = backups.filter { inner in
             !folders.contains { contains($0, inner) && $0.createdAt >= inner.createdAt }
@@ -165,10 +158,7 @@ extension OperationRules {
         let host = node.description.hostname
         let advice = "Once 'clusterctl node ls' shows it as down, a restore that names no node goes to another one"
         guard node.status.state == .ready else { throw Refusal(.invalid, "\(host) is not ready. \(advice)") }
-        guard node.takesVolumeOrders else {
-            throw Refusal(.invalid, "\(host) runs an earlier version of clusterd. Upgrade it first")
-        }
-        guard volume.lineage == nil || node.hasBtrfs else {
+        guard volume.lineage == nil || node.has(.btrfs) else {
             throw Refusal(.invalid, "\(host) lacks the package btrfs-progs")
         }
         try refuseBusy([volume.name], on: node.id)

@@ -32,10 +32,6 @@ extension OperationRules {
         guard let node = view.snapshot.get(Node.self, id), node.status.state == .ready else {
             throw Refusal(.invalid, "\(view.snapshot.hostname(of: id)), which has the \(data) data, is not ready")
         }
-        guard node.reaches(dispatchLevel: DispatchLevel.undo) else {
-            throw Refusal(
-                .invalid, "\(node.description.hostname) runs an earlier version of clusterd. Upgrade it first")
-        }
         return node
     }
 

@@ -117,9 +117,7 @@ package struct RecoveryPlanner {
             do {
                 var operation = try rules.relocation(of: group, to: node, from: backups)
                 let folders = backups.filter { $0.volume.isFolder && $0.hostname == node.description.hostname }
-                if snapshot.backupConfiguration?.keepsSurvivors == true, !folders.isEmpty,
-                    node.reaches(dispatchLevel: DispatchLevel.dataGuard)
-                {
+                if snapshot.backupConfiguration?.keepsSurvivors == true, !folders.isEmpty {
                     operation.survivorsAfter = Dictionary(folders.map { ($0.volume.name, $0.createdAt) }) { $1 }
                 }
                 return open.count { $0.targetID == node.id } < Limits.operationsOfNode ? .begin(operation) : .underWay

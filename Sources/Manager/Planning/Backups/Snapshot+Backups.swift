@@ -19,17 +19,12 @@ extension Snapshot {
 
     /// The repository of volumes as a node gets it. Managers know the credentials in any case.
     ///
-    /// - Throws: `Refusal` if backups are not set up, or the node cannot use the gateway that the settings ask for.
+    /// - Throws: `Refusal` if backups are not set up.
     package func backupRepository(for nodeID: String) throws(Refusal) -> BackupRepository {
         let (repository, node) = (try backupRepository(.volumes), get(Node.self, nodeID))
         guard backupConfiguration?.settings.isAppendOnly == true, !repository.target.isFolder,
             node?.currentRole != .manager
         else { return repository }
-        guard node?.reaches(dispatchLevel: DispatchLevel.backupGateway) == true else {
-            throw Refusal(
-                .invalid,
-                "the node runs an earlier version of clusterd, which needs the credentials of the target. Upgrade it")
-        }
         return repository.throughLeader
     }
 

@@ -163,13 +163,7 @@ package final class ControlPlane: Sendable {
         let (monotonic, now) = (clock.monotonic, clock.wall)
         let draft = Phase.schedule.measure {
             reconciler.plan(
-                store.snapshot, scope, triesAll: hasRoom, storesVolumes: proposer.reaches(level: CommandLevel.volumes),
-                folders: proposer.reaches(level: CommandLevel.folders) ? .asking : .ignored,
-                plansRoutes: proposer.reaches(level: CommandLevel.routes),
-                labelsLogs: proposer.reaches(level: CommandLevel.keptLogs),
-                learnsNeeds: proposer.reaches(level: CommandLevel.learnedUsage),
-                keepsHostnames: proposer.reaches(level: CommandLevel.hostnames), now: now, monotonic: monotonic,
-                identifiers: identifiers)
+                store.snapshot, scope, triesAll: hasRoom, now: now, monotonic: monotonic, identifiers: identifiers)
         }
         inbox.withLock { inbox in
             for (id, instant) in draft.deadlines {
@@ -196,7 +190,6 @@ package final class ControlPlane: Sendable {
 
     /// Turns the tasks from before an upgrade into records, which take less memory and load faster.
     private func convertTasks() async {
-        guard proposer.reaches(level: CommandLevel.taskRecords) else { return }
         var transaction = Transaction(store.snapshot, at: clock.wall)
         transaction.rewriteJSONTasks(limit: Limits.conversions)
         // After a failure, the next look at everything finds the rest.

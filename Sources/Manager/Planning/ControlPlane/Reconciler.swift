@@ -10,8 +10,6 @@ package struct Reconciler {
     private var settling = Settling()
     private var loads = LoadBook()
     private var stops = StopTimes()
-    private var lastFolderMode: FolderSurvey.Mode?
-    private var keptHostnames = true
 
     package init() {}
 
@@ -20,29 +18,14 @@ package struct Reconciler {
     /// - Parameters:
     ///   - triesAll: whether waiting tasks of all services are tried again, because something may have become free. Else those of
     ///     other services are left alone: what did not fit before does not fit now.
-    ///   - storesVolumes: whether all managers know `CommandLevel.volumes`.
-    ///   - folders: `ignored` unless all managers know `CommandLevel.folders`.
-    ///   - plansRoutes: whether all managers know `CommandLevel.routes`.
-    ///   - labelsLogs: whether all managers know `CommandLevel.keptLogs`.
-    ///   - learnsNeeds: whether all managers know `CommandLevel.learnedUsage`.
-    ///   - keepsHostnames: whether all managers know `CommandLevel.hostnames`.
+    ///   - folders: whether nodes are asked for their directories.
     package mutating func plan(
-        _ snapshot: Snapshot, _ scope: Scope, triesAll: Bool = true, storesVolumes: Bool = true,
-        folders: FolderSurvey.Mode = .asking, plansRoutes: Bool = true, labelsLogs: Bool = true,
-        learnsNeeds: Bool = true, keepsHostnames: Bool = true,
+        _ snapshot: Snapshot, _ scope: Scope, triesAll: Bool = true, folders: FolderSurvey.Mode = .asking,
         now: Timestamp, monotonic: Duration,
         identifiers: any IdentifierSource
     ) -> Draft {
         var draft = Draft(snapshot, now: now, monotonic: monotonic, identifiers: identifiers)
-        draft.storesVolumes = storesVolumes
-        draft.labelsLogs = labelsLogs
-        draft.learnsNeeds = learnsNeeds
-        draft.keepsHostnames = keepsHostnames && storesVolumes
-        draft.folders = storesVolumes ? folders : .ignored
-        // The upgrade of the last manager binds the folders of all tasks that run, and records their host names.
-        let isUpgraded = lastFolderMode == .ignored && draft.folders != .ignored || keepsHostnames && !keptHostnames
-        let scope = isUpgraded ? .all : scope
-        (lastFolderMode, keptHostnames) = (draft.folders, keepsHostnames)
+        draft.folders = folders
         swap(&stops, &draft.stops)
         defer { swap(&stops, &draft.stops) }
         if scope.isWide || scope.hasVolumeChanges { RecoveryPlanner.plan(&draft) }
@@ -67,8 +50,8 @@ package struct Reconciler {
             planTasks(of: id, &draft)
         }
         Rebalancer.plan(&draft)
-        if draft.keepsHostnames { SlotLists.plan(&draft) }
-        if plansRoutes { planRoutes(of: Set(serviceIDs).union(draft.snapshot.newTasks.map(\.serviceID)), &draft) }
+        SlotLists.plan(&draft)
+        planRoutes(of: Set(serviceIDs).union(draft.snapshot.newTasks.map(\.serviceID)), &draft)
         let waiting = triesAll || scope.isWide ? nil : serviceIDs
         allocator.planTasks(&draft, of: waiting)
         if scope.isAll { draft.stops.forgetEnded(in: snapshot) }
@@ -130,7 +113,7 @@ package struct Reconciler {
                 MetricLabels.plan(service, &draft)
             }
             LeaderYield.plan(service, &draft)
-            if draft.labelsLogs { LogLabels.plan(service, &draft) }
+            LogLabels.plan(service, &draft)
             if let updated = draft.snapshot.get(Service.self, id) { StartGate.plan(updated, &draft) }
         } else {
             orphanTasksOfLostNodes(id, &draft)

@@ -14,14 +14,6 @@ package struct Draft {
     package let groups: ServiceGroups
     /// What the leader has seen stopping.
     var stops = StopTimes()
-    /// False while a manager of an earlier version is left. Records of volumes then last for this round only.
-    var storesVolumes = true
-    /// Whether all managers know `ClusterTask.serviceLabels`.
-    var labelsLogs = true
-    /// Whether all managers know `LearnedUsage`.
-    var learnsNeeds = true
-    /// Whether all managers know `SlotHostname` and `ClusterTask.slots`.
-    var keepsHostnames = true
     var folders = FolderSurvey.Mode.asking
     private let identifiers: any IdentifierSource
     private var lastStartLimit: (serviceID: String, specVersion: ObjectVersion, value: Int64?)?
@@ -66,23 +58,17 @@ package struct Draft {
         do { try transaction.put(object) } catch { preconditionFailure("a planner renamed \(object.id): \(error)") }
     }
 
-    package mutating func put(volume: ClusterVolume) {
-        if storesVolumes { put(volume) } else { transaction.assume(volume, for: volume.id) }
-    }
-
-    mutating func delete(volume id: String) {
-        if storesVolumes {
-            transaction.delete(ClusterVolume.self, id)
-        } else {
-            transaction.assume(ClusterVolume?.none, for: id)
-        }
-    }
+    mutating func delete(volume id: String) { transaction.delete(ClusterVolume.self, id) }
 
     mutating func delete<Object: ClusterObject>(_ object: Object) { transaction.delete(Object.self, object.id) }
 
     mutating func delete(task id: String) {
         guard let task = snapshot.get(ClusterTask.self, id) else { return }
         do { try transaction.remove(task) } catch { preconditionFailure("a planner renamed a network: \(error)") }
+    }
+
+    mutating func delete(tasks: some Sequence<ClusterTask>) {
+        for task in tasks { delete(task: task.id) }
     }
 
     mutating func delete(service: Service) {
@@ -104,8 +90,7 @@ package struct Draft {
         do { try transaction.rest(addresses) } catch { preconditionFailure("a planner renamed a network: \(error)") }
     }
 
-    /// Notes a change of a service's specification among its versions. Where there are none, managers of earlier versions may be left, which
-    /// know no such table.
+    /// Notes a change of a service's specification among its versions. A service without a history gets none here.
     mutating func noteVersion(
         of service: Service, after former: Service, _ reason: String, failure: ServiceVersion.UpdateFailure? = nil
     ) {

@@ -16,7 +16,7 @@ package enum VersionHistory {
     ) throws {
         var versions = transaction.snapshot.versions(ofService: service.id)
         if versions.isEmpty, let former {
-            // A manager of an earlier version made it.
+            // The service was stored without a history.
             versions.append(
                 ServiceVersion(of: former, number: 1, createdAt: former.createdAt, author: nil, reason: "updated"))
         }

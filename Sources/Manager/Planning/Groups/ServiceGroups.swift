@@ -74,12 +74,8 @@ package struct ServiceGroups: Sendable {
     /// Has the scheduler look for a node with room for the members as well, which go wherever the task goes.
     func add(to task: inout PendingTask, _ snapshot: Snapshot) {
         guard befores[task.serviceID] != nil || besides[task.serviceID] != nil else { return }
-        task.features.insert(.groups)
         for member in (before(task.serviceID) + beside(task.serviceID)).compactMap({ snapshot.get(Service.self, $0) }) {
-            task.features.formUnion(member.volumeLimit?.features(for: member.spec.taskTemplate) ?? [])
-            task.dispatchLevel = max(task.dispatchLevel, member.spec.taskTemplate.dispatchLevel)
             task.require(member.platforms(for: member.spec.taskTemplate))
-            if member.spec.hasCheckLabels { task.dispatchLevel = max(task.dispatchLevel, DispatchLevel.taskChecks) }
             let demand = member.spec.effectiveTaskSpec.isolationDemand
             if !demand.isEmpty { task.isolations.append(demand) }
         }

@@ -53,12 +53,11 @@ struct MovePlanner {
     }
 
     private func takeAway(_ leaving: [(task: ClusterTask, departure: Departure)], _ draft: inout Draft) {
-        let isSupported = Succession.isSupported(CommandLevel.moves, in: draft.snapshot)
         var moving: [String: Departure] = [:]
         for (task, departure) in leaving {
             if departure == .orphaned {
                 orphan(task, &draft)
-            } else if departure == .rebalance || isSupported && canMove(task, for: departure, draft) {
+            } else if departure == .rebalance || canMove(task, for: departure, draft) {
                 moving[task.id] = departure
             } else {
                 stop(task, for: departure, &draft)

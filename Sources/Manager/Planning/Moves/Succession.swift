@@ -8,14 +8,6 @@ package import Store
 /// (`ClusterTask.replaces`): it is placed and gets its image, then the old task stops, and then it starts. These two never run at the same
 /// time, so a held task may be placed in the resources that the old one has.
 package enum Succession {
-    /// Whether all managers have this `CommandLevel`. An earlier leader would start a held task at once, and would never finish a move.
-    package static func isSupported(_ level: Int, in snapshot: Snapshot) -> Bool {
-        !snapshot.contains(Node.self) { node in
-            (node.role == .manager || node.spec.role == .manager)
-                && node.description.protocolVersion ?? CommandLevel.first < level
-        }
-    }
-
     /// Makes the task that takes the place of `old` on another node. The move neither uses nor resets the attempts of a restart policy.
     ///
     /// - Parameters:

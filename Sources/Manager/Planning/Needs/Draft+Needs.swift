@@ -5,7 +5,7 @@ import Store
 extension Draft {
     /// Raises the need of a service whose task the kernel has killed for memory, before its successor is placed.
     mutating func raiseNeed(afterExitOf task: ClusterTask) {
-        guard learnsNeeds, task.ranOutOfMemory,
+        guard task.ranOutOfMemory,
             let node = snapshot.read(Node.self, task.nodeID ?? "", \.description.size.memoryBytes)
         else { return }
         var row =

@@ -20,7 +20,7 @@ enum TaskReaper {
                 service?.spec.isStopped == true && task.status.containerStatus != nil && task.status.state != .orphaned
             return desired == .remove && isOver && !hasLog || desired > .running && task.status.state < .assigned
         }
-        delete(unwanted, &draft)
+        draft.delete(tasks: unwanted)
         guard let service else { return }
         let limit = historyLimit(&draft)
         guard limit >= 0 else { return }
@@ -39,13 +39,6 @@ enum TaskReaper {
         return node.isLost(at: draft.now) && task.boundVolumes == nil && !task.spec.usesDiscovery
     }
 
-    /// What a task left in volumes of its node outlives it.
-    private static func delete(_ tasks: [ClusterTask], _ draft: inout Draft) {
-        // First, because the end of a large transaction may be missing if the leader is lost.
-        FirstBindings.remember(tasks, &draft)
-        for task in tasks { draft.delete(task: task.id) }
-    }
-
     /// Each run that users start has slots of its own, which nobody fills again.
     private static func trimRuns(of service: Service, to limit: Int, _ draft: inout Draft) {
         let tasks = draft.snapshot.tasks(ofService: service.id).filter {
@@ -54,7 +47,7 @@ enum TaskReaper {
         guard !tasks.isEmpty else { return }
         let runs = (service.jobRuns ?? []).filter { $0.cause == .request }
         let kept = Set(runs.filter { !$0.isOver }.map(\.number) + runs.filter(\.isOver).prefix(limit).map(\.number))
-        delete(tasks.filter { !kept.contains($0.jobIteration?.index ?? 0) }, &draft)
+        draft.delete(tasks: tasks.filter { !kept.contains($0.jobIteration?.index ?? 0) })
     }
 
     /// Whether it tells that something ran which is to run only once for a version of its main service, and that version is in use.
@@ -71,14 +64,15 @@ enum TaskReaper {
 
     private static func trim(_ slot: Slot, of service: Service, to limit: Int, _ draft: inout Draft) {
         if let nodeID = slot.nodeID, draft.snapshot.get(Node.self, nodeID) == nil {
-            return delete(slot.tasks.filter { $0.status.state.isTerminal && !isRecord($0, draft) }, &draft)
+            let ended = slot.tasks.filter { $0.status.state.isTerminal && !isRecord($0, draft) }
+            return draft.delete(tasks: ended)
         }
         guard slot.tasks.count > limit else { return }
         // The youngest stays in any case: that it ended is what keeps its slot from being filled again.
         let ended = slot.tasks.dropLast().filter { $0.desiredState > .running && $0.status.state.isTerminal }
         guard !ended.isEmpty else { return }
         let needed = Set(neededTasks(in: slot, of: service, draft).map(\.id))
-        delete(Array(ended.filter { !needed.contains($0.id) }.prefix(slot.tasks.count - limit)), &draft)
+        draft.delete(tasks: ended.filter { !needed.contains($0.id) }.prefix(slot.tasks.count - limit))
     }
 
     /// Tasks by which planners still decide. They stay whatever the history limit is.

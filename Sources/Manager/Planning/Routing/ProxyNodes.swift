@@ -8,7 +8,7 @@ package struct ProxyNodes: Sendable {
     package private(set) var ids: [String] = []
     /// Those among them whose proxy gets no new table, because the node is down or its daemon is away.
     package private(set) var absent: [String] = []
-    /// Those that lack it, or whose version knows no routes.
+    /// Those that lack it.
     package private(set) var lacking: [String] = []
     /// Changes when `ids` does.
     package private(set) var edition: UInt64 = 0
@@ -30,7 +30,7 @@ package struct ProxyNodes: Sendable {
             let constraints = snapshot.proxySettings.constraints.flatMap { try? ConstraintSet($0) }
             nodes = Projection { node in
                 if node.status.hasLeft || constraints?.isSatisfied(by: NodeTraits(node)) == false { return .notChosen }
-                guard node.features?.contains(.routes) == true, node.has(.haproxy) else { return .lacking }
+                guard node.has(.haproxy) else { return .lacking }
                 return node.status.state == .down || node.status.awaitsDaemon ? .absent : .present
             }
         }

@@ -12,17 +12,15 @@ package struct PlacementContext {
     private let groups: ServiceGroups
     private let encryptedNetworks: Set<String>
     private let ipv6Networks: Set<String>
-    private let proxyNetworks: Set<String>
     private let policyScope: PolicyScope?
 
     package init(_ snapshot: Snapshot) {
         self.snapshot = snapshot
         groups = ServiceGroups(snapshot)
         policyScope = PolicyScope(limiting: snapshot)
-        let networks = snapshot.all(Network.self) { $0.isEncrypted || $0.enableIPv6 || $0.isForProxy == true }
+        let networks = snapshot.all(Network.self) { $0.isEncrypted || $0.enableIPv6 }
         encryptedNetworks = Set(networks.filter(\.isEncrypted).map(\.id))
         ipv6Networks = Set(networks.filter(\.enableIPv6).map(\.id))
-        proxyNetworks = Set(networks.filter { $0.isForProxy == true }.map(\.id))
         let labelled = snapshot.all(Service.self) { PlacementLabels.areIn($0.spec.labels) }
         for service in labelled { labels[service.id] = try? PlacementLabels(service.spec) }
         for service in labelled {
@@ -77,13 +75,8 @@ package struct PlacementContext {
         groups.add(to: &pending, snapshot)
         pending.isBoundToData = task.mainTask != nil && snapshot.isBound(task)
         pending.isEncrypted = isOn(encryptedNetworks, task)
-        if task.spec.containerSpec?.files.contains(where: { snapshot.isTemplate($0.id ?? "") }) == true {
-            pending.features.insert(.templates)
-        }
-        if isOn(ipv6Networks, task) { pending.features.insert(.ipv6) }
-        // An earlier version would let other tasks connect to it.
-        if isOn(proxyNetworks, task) { pending.features.insert(.routes) }
-        if policyScope?.contains(task) == true { pending.features.insert(.policies) }
+        if isOn(ipv6Networks, task) { pending.abilities.insert(.ipv6) }
+        if policyScope?.contains(task) == true { pending.abilities.insert(.bridgeFiltering) }
         return pending
     }
 

@@ -96,12 +96,4 @@ extension ServiceSpec {
     var waitsForLostNode: Bool {
         labels?[PlacementLabels.lostNode] == "wait"
     }
-
-    /// Whether managers before `CommandLevel.workloads` would misread where its tasks may go.
-    package var placementNeedsNewManagers: Bool {
-        let placement = taskTemplate.placement
-        return PlacementLabels.areIn(labels)
-            || taskTemplate.resources?.reservations?.genericResources?.isEmpty == false
-            || (try? ConstraintSet(placement?.constraints))?.isBeyondEarlierManagers == true
-    }
 }

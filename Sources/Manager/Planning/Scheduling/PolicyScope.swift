@@ -52,16 +52,14 @@ package struct PolicyScope {
         throw Refusal(
             .unsupported,
             "network policies cannot be enforced on \(names.prefix(5).joined(separator: ", "))\(names.count > 5 ? " and other nodes" : ""). "
-                + "Upgrade clusterd there, and make sure that the kernel has the module br_netfilter")
+                + "Make sure that the kernel there has the module br_netfilter")
     }
 }
 
 extension Snapshot {
     /// A node that has not registered yet has no tasks and no ports.
     package var nodesWithoutPolicies: [Node] {
-        all(Node.self) {
-            $0.features?.contains(.policies) != true && !$0.status.hasLeft && $0.status.reason != .joined
-        }
+        all(Node.self) { $0.hasRegistered && !$0.status.hasLeft && !$0.has(.bridgeFiltering) }
     }
 }
 

@@ -270,7 +270,7 @@ struct SchedulingPass {
     private func assign(_ task: ClusterTask, to nodeID: String, note: TaskNote?, _ draft: inout Draft) {
         var task = task
         task.nodeID = nodeID
-        if draft.folders != .ignored { task.prepareData(on: nodeID, snapshot) }
+        task.prepareData(on: nodeID, snapshot)
         DatabaseSuccession.prepare(&task, on: nodeID, snapshot)
         HostnamePlanner.name(&task, on: nodeID, &draft)
         task.genericResources = GenericAssignment.choose(for: task, on: nodeID, in: draft.snapshot)

@@ -144,9 +144,8 @@ struct UpdateSupervisor {
     private func stopFirst(_ waiting: [RoomForBoth.Wait], _ draft: inout Draft) {
         let blocked = RoomForBoth.blocked(waiting, draft)
         guard !blocked.isEmpty else { return }
-        let mayHold = Succession.isSupported(CommandLevel.heldTasks, in: draft.snapshot)
         for wait in blocked {
-            if mayHold, wait.new.replaces == nil, wait.new.status.state == .pending, let old = wait.old.last {
+            if wait.new.replaces == nil, wait.new.status.state == .pending, let old = wait.old.last {
                 draft.hold(wait.new, behind: old)
             } else {
                 // It cannot be prepared before the old tasks are gone.
@@ -221,12 +220,10 @@ struct UpdateSupervisor {
     }
 
     func replace(_ slots: [Slot], _ draft: inout Draft) {
-        guard !slots.isEmpty else { return }
-        let keepsOldTask = plan.startsFirst || Succession.isSupported(CommandLevel.heldTasks, in: draft.snapshot)
-        for slot in slots { replace(slot, keepsOldTask: keepsOldTask, &draft) }
+        for slot in slots { replace(slot, &draft) }
     }
 
-    private func replace(_ slot: Slot, keepsOldTask: Bool, _ draft: inout Draft) {
+    private func replace(_ slot: Slot, _ draft: inout Draft) {
         let active = slot.active
         // The update was taken back before the old task stopped: that task stays.
         if let kept = active.last(where: { $0.status.state == .running && !isDirty($0, draft) }) {
@@ -236,7 +233,7 @@ struct UpdateSupervisor {
         var task = TaskFactory.make(
             for: service, slot: slot.number, nodeID: slot.nodeID, after: slot.newest, &draft)
         // Only a task that runs is worth keeping, and only one.
-        let kept = keepsOldTask ? active.last { $0.status.state == .running } : nil
+        let kept = active.last { $0.status.state == .running }
         if !plan.startsFirst { task.replaces = kept?.id }
         for old in active where old.id != kept?.id { draft.desire(.shutdown, of: old) }
         draft.put(task)

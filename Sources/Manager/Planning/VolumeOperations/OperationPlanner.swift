@@ -145,7 +145,7 @@ enum OperationPlanner {
                 record.loads = nil
             default: return
             }
-            draft.put(volume: record)
+            draft.put(record)
         }
     }
 
@@ -178,14 +178,14 @@ enum OperationPlanner {
                 arrived.loads = record.loads ?? arrived.loads
                 arrived.replacements = record.replacements?.filter { $0.usedAt == nil } ?? arrived.replacements
                 if arrived.volume.isFolder { arrived.volume.labels = record.volume.labels }
-                draft.put(volume: arrived)
+                draft.put(arrived)
                 RecoveryPlanner.noteArrival(of: record, on: arrived.hostname, &draft)
             }
             (record.slots, record.isReleased) = ([], true)
             record.uses = nil
             record.loads = nil
             record.lastRestore = nil
-            if record.state == .present { draft.put(volume: record) } else { draft.delete(volume: record.id) }
+            if record.state == .present { draft.put(record) } else { draft.delete(volume: record.id) }
         }
     }
 }

@@ -32,9 +32,6 @@ extension OperationRules {
     func checkFolders(_ volumes: [NodeVolume], on node: Node, besides own: [ClusterVolume] = []) throws(Refusal) {
         let (snapshot, host) = (view.snapshot, node.description.hostname)
         for folder in volumes.map(\.name) where NodeVolume.isFolder(folder) {
-            guard node.reportsFolders else {
-                throw Refusal(.invalid, "\(host) runs an earlier version of clusterd. Upgrade it first")
-            }
             for other in snapshot.volumes(onNode: node.id)
             where other.volume.isFolder && FolderPath.overlap(other.volume.name, folder)
                 && !own.contains(where: { $0.id == other.id })

@@ -63,14 +63,6 @@ package struct OperationRules {
             guard let options = request.options else {
                 throw Refusal(.invalid, "the volume \(record.volume.name) is on \(record.hostname) already")
             }
-            // Managers that run the version which announces this level have `CommandLevel.stackBackups` too.
-            let earlier = snapshot.all(Node.self) {
-                ($0.id == target.id || $0.currentRole == .manager)
-                    && !$0.reaches(dispatchLevel: DispatchLevel.dataGuard)
-            }
-            if let host = earlier.first?.description.hostname {
-                throw Refusal(.invalid, "\(host) runs an earlier version of clusterd. Upgrade it, or name another node")
-            }
             try checkConversion(of: record.volume, in: group, on: target, to: options)
             return operation(.conversion(options: options), [record.volume], from: target.id, to: target.id)
         }
@@ -143,7 +135,7 @@ package struct OperationRules {
         of volume: NodeVolume, in group: VolumeGroup, on target: Node, to options: [String: String]
     ) throws {
         do { _ = try VolumeSettings(options) } catch { throw Refusal(.invalid, error.description) }
-        guard target.hasBtrfs else {
+        guard target.has(.btrfs) else {
             throw Refusal(.invalid, "\(target.description.hostname) lacks the package btrfs-progs")
         }
         guard volume.lineage == nil else {
@@ -180,9 +172,6 @@ package struct OperationRules {
                 record.volume.lineage == nil ? "Bring it back first" : "'clusterctl volume promote' uses a standby copy"
             throw Refusal(
                 .invalid, "\(record.hostname), which has the volume \(record.volume.name), is down. \(advice)")
-        }
-        guard node.takesVolumeOrders else {
-            throw Refusal(.invalid, "\(record.hostname) runs an earlier version of clusterd. Upgrade it first")
         }
         try refuseBusy(group.names, on: node.id)
         if let obstacle = group.obstacle { throw Refusal(.invalid, obstacle) }

@@ -38,7 +38,7 @@ enum StandbyPlanner {
         let group = VolumeGroup(of: [snapshot.volume(name, on: primaryID)].compactMap(\.self), on: primaryID, snapshot)
         let services = group.services
         let suits = { (node: Node) in
-            node.hasBtrfs && node.id != primaryID && node.spec.availability != .drain && !node.status.hasLeft
+            node.has(.btrfs) && node.id != primaryID && node.spec.availability != .drain && !node.status.hasLeft
                 && (node.status.state != .down || now - node.updatedAt < lostAfter)
                 && snapshot.volume(name, on: node.id).map { $0.isReleased == true && $0.volume.lineage == held.id }
                     ?? true

@@ -123,8 +123,7 @@ package struct VolumeGroup {
         guard target.status.state == .ready, target.isActive else {
             return "\(host) is not ready, or is paused or drained"
         }
-        guard target.takesVolumeOrders else { return "\(host) runs an earlier version of clusterd. Upgrade it first" }
-        if records.contains(where: { $0.volume.lineage != nil }), !target.hasBtrfs {
+        if records.contains(where: { $0.volume.lineage != nil }), !target.has(.btrfs) {
             return "\(host) lacks the package btrfs-progs"
         }
         if let name = names.first(where: {
@@ -178,9 +177,4 @@ extension ClusterTask {
         let folders = (spec.containerSpec?.mounts ?? []).compactMap(\.folder)
         return own.contains(where: names.contains) || folders.contains { FolderPath.root(of: $0, among: names) != nil }
     }
-}
-
-extension Node {
-    package var takesVolumeOrders: Bool { features?.contains(.volumeOrders) == true }
-    var hasBtrfs: Bool { takesVolumeOrders && has(.btrfs) }
 }

@@ -106,9 +106,7 @@ package struct DataChange {
         let elsewhere = existing.contains { $0.nodeID == record.nodeID } ? nil : foreign
         let successor = existing.first { $0.isSuccessor(of: record) }
         let isBehind = successor.map { task.hasRun(with: use.source, since: $0.createdAt, snapshot) } ?? false
-        if node?.reportsFolders != true {
-            obstacle = "\(record.hostname) runs an earlier version of clusterd"
-        } else if place == nil || mount.volumeOptions?.subpath?.isEmpty == false || record.volume.folderKind == .file {
+        if place == nil || mount.volumeOptions?.subpath?.isEmpty == false || record.volume.folderKind == .file {
             obstacle = "only whole directories on the node's own disks are copied"
         } else if FolderPath.overlap(next, use.source) {
             obstacle = "one of the directories contains the other"
@@ -125,8 +123,7 @@ package struct DataChange {
         } else if choice != nil || isAutomatic, obstacle == nil {
             copy = successor
             outcome = successor == nil ? .copy : .leave
-            requiresCopy =
-                outcome == .copy && choice != nil && node?.reaches(dispatchLevel: DispatchLevel.requiredCopies) == true
+            requiresCopy = outcome == .copy && choice != nil
         } else if choice == nil, nextExists, !(isAutomatic && isBehind) {
             // Another node knows nothing of the database's last run, so it would not ask.
             if elsewhere == nil || !task.asksBeforeLeaving(databaseAt: use.target, snapshot) { outcome = .leave }
@@ -201,7 +198,7 @@ extension ClusterTask {
     /// database has not gone on elsewhere.
     package func formerUses(in snapshot: Snapshot) -> [(record: ClusterVolume, use: ClusterVolume.Use)] {
         snapshot.volumes(boundTo: slotName).flatMap { record -> [(record: ClusterVolume, use: ClusterVolume.Use)] in
-            // A node of an earlier version has not said whether its folder is data.
+            // A directory counts as data only after its node has reported its kind.
             guard record.state == .present, record.volume.mounting == nil, record.isReleased != true,
                 !record.volume.isFolder || record.volume.folderKind != nil,
                 volumeLimit?.team.mayMount(record.volume) ?? true

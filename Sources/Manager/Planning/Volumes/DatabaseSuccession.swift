@@ -55,7 +55,7 @@ package enum DatabaseSuccession {
                 }
                 return choice
             }
-            draft.put(volume: record)
+            draft.put(record)
         }
     }
 

@@ -3,15 +3,7 @@ import Platform
 import Store
 
 /// Derives the first bindings of a service from what earlier versions kept: its tasks and `Service.volumePlaces`.
-///
-/// While a manager of an earlier version is left, records cannot be stored. They are then derived again in every round, and the places
-/// are kept up to date.
 enum FirstBindings {
-    private enum Limits {
-        /// Slots without tasks whose place is remembered, the first ones: those are filled first.
-        static let places = 1_000
-    }
-
     static func plan(_ draft: inout Draft) {
         let (groups, snapshot) = (draft.groups, draft.snapshot)
         let mains = groups.accompanied.filter { groups.membersHaveLocalVolumes($0, snapshot) }
@@ -27,19 +19,9 @@ enum FirstBindings {
                 let task = bySlot[place.slot]?.first { $0.createdAt == place.createdAt }
                 VolumeBinder.bind(task ?? service.example(slot: place.slot), on: node, as: .present, &draft)
             }
-            guard draft.storesVolumes else { continue }
             (service.hasVolumeRecords, service.volumePlaces) = (true, nil)
             draft.put(service)
         }
-    }
-
-    /// Notes in their service where tasks were that are about to be deleted, unless records do that.
-    static func remember(_ tasks: [ClusterTask], _ draft: inout Draft) {
-        guard !draft.storesVolumes else { return }
-        let leaving = places(of: tasks.filter { draft.groups.hasLocalVolume($0, draft.snapshot) })
-        guard !leaving.isEmpty, var service = draft.snapshot.get(Service.self, tasks[0].serviceID) else { return }
-        service.volumePlaces = Array(youngest((service.volumePlaces ?? []) + leaving).prefix(Limits.places))
-        draft.put(service)
     }
 
     /// The places of tasks that may have left data on their node.

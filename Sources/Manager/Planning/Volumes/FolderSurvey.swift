@@ -9,8 +9,6 @@ import Store
 package struct FolderSurvey {
     /// How the planners treat folders.
     package enum Mode {
-        /// They bind nothing, because a manager of an earlier version is left.
-        case ignored
         /// Only those with records count, as in a plan, which no node answers.
         case known
         case asking
@@ -28,7 +26,7 @@ package struct FolderSurvey {
     /// - Parameter paths: the folders that the task mounts and that are not bound to its slot.
     init(of paths: [String], for service: Service, _ snapshot: Snapshot, at now: Timestamp) {
         guard !paths.isEmpty else { return }
-        let suitable = snapshot.all(Node.self) { $0.reportsFolders && !$0.status.hasLeft && service.fits(on: $0) }
+        let suitable = snapshot.all(Node.self) { $0.hasRegistered && !$0.status.hasLeft && service.fits(on: $0) }
         let nodes = suitable.filter(\.mayRespond)
         for path in paths {
             let probes = snapshot.indexed(FolderProbe.self, by: VolumeIndex.name, path)
@@ -78,8 +76,7 @@ extension Snapshot {
 
     /// The folders that a node is to report; nil if there are none.
     package func folderOrders(for nodeID: String) -> FolderOrders? {
-        guard read(Node.self, nodeID, \.reportsFolders) == true else { return nil }
-        let description = read(Node.self, nodeID, \.description)
+        guard let description = read(Node.self, nodeID, \.description) else { return nil }
         let tasks = taskSet(onNode: nodeID).filter { task in
             !task.status.state.isTerminal
                 && (task.mayHaveFolder
@@ -103,9 +100,6 @@ extension Snapshot {
 }
 
 extension Node {
-    /// Whether it reports, moves and saves folders.
-    package var reportsFolders: Bool { takesVolumeOrders && reaches(dispatchLevel: DispatchLevel.folders) }
-
     /// False once it is down, or has lost its session after it announced a shutdown.
     fileprivate var mayRespond: Bool { isShuttingDown == true ? status.state == .ready : status.state != .down }
 }

@@ -11,7 +11,7 @@ enum HostnamePlanner {
     ///
     /// A task got no name if it is older than the record, or if only its node knew that the image declares a volume.
     static func plan(_ serviceID: String, _ draft: inout Draft) {
-        guard draft.keepsHostnames, let service = draft.snapshot.get(Service.self, serviceID),
+        guard let service = draft.snapshot.get(Service.self, serviceID),
             service.spec.isBoundByAnonymousVolumes || mayHaveVolumes(service.spec.taskTemplate, serviceID, draft)
         else { return }
         let started = draft.tasks(of: serviceID) { isNamed($0) && hasStarted($0) }
@@ -34,10 +34,9 @@ enum HostnamePlanner {
 
     /// Gives a task the name of its slot. Called when the task gets its node.
     static func name(_ task: inout ClusterTask, on nodeID: String, _ draft: inout Draft) {
-        guard draft.keepsHostnames,
+        guard
             draft.snapshot.count(SlotHostname.self) > 0 || mayHaveVolumes(task.spec, task.serviceID, draft),
             isNamed(task),
-            draft.snapshot.read(Node.self, nodeID, { $0.reaches(dispatchLevel: DispatchLevel.hostnames) }) == true,
             let node = draft.snapshot.read(Node.self, nodeID, \.description)
         else { return }
         // The slot may have a name from a task that was rejected before the user chose. The previous slot keeps its files and name.

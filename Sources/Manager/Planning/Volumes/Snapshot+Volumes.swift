@@ -106,11 +106,6 @@ extension TaskSpec {
     }
 }
 
-extension Node {
-    /// Whether the managers know all of its volumes. A node of an earlier version may have any.
-    package var reportsVolumes: Bool { features?.contains(.volumes) == true }
-}
-
 extension ClusterVolume {
     /// The slots that are bound to it, and the one that an anonymous volume belongs to.
     package var slotsAndOwner: [String] { slots + [volume.owner].compactMap(\.self) }

@@ -29,9 +29,7 @@ package enum VolumeBinder {
         }
         var homes: [Int?: String] = [:]
         // The youngest task of a slot decides on its node.
-        let keepsAnonymous =
-            draft.folders != .ignored && service.spec.stack == nil && isBoundByAnonymous
-            && !service.spec.leavesDataBehind
+        let keepsAnonymous = service.spec.stack == nil && isBoundByAnonymous && !service.spec.leavesDataBehind
         for var task in tasks.sorted(by: { ($0.createdAt, $0.id) > ($1.createdAt, $1.id) }) {
             guard let node = task.nodeID.flatMap({ draft.snapshot.get(Node.self, $0) }), !node.status.hasLeft else {
                 continue
@@ -66,7 +64,7 @@ package enum VolumeBinder {
     /// - Parameter state: of volumes that the node has not reported.
     package static func bind(_ task: ClusterTask, on node: Node, as state: ClusterVolume.State, _ draft: inout Draft) {
         guard let volumes = SlotVolumes(task, draft.groups, draft.snapshot) else { return }
-        let names = volumes.names(on: node).filter { draft.folders != .ignored || !NodeVolume.isFolder($0) }
+        let names = volumes.names(on: node)
         let named = names.map { name in
             // The node's report replaces these labels with the real ones.
             let expected = NodeVolume(name: name, labels: volumes.team(mounting: name, on: node.id)?.labels)
@@ -93,7 +91,7 @@ package enum VolumeBinder {
                 record.isReleased = nil
             }
             if record.state == .expected || record.state == .requested && state == .present { record.state = state }
-            draft.put(volume: record)
+            draft.put(record)
         }
         for record in volumes.bound where record.nodeID != node.id { unbind(volumes.slot, from: record, &draft) }
     }
@@ -101,7 +99,7 @@ package enum VolumeBinder {
     /// Notes in the records through which mounts a running task has its data. `DataChange` compares later tasks with that.
     private static func noteUses(of task: ClusterTask, on node: Node, _ draft: inout Draft) {
         // The slot of a one-time command never runs again, so its use would outlast that of the data's owner.
-        guard draft.folders != .ignored, task.slot != nil, task.jobIteration == nil,
+        guard task.slot != nil, task.jobIteration == nil,
             task.labels?[LifetimeLabel.command] == nil
         else { return }
         let records = draft.snapshot.volumes(boundTo: task.slotName)
@@ -137,13 +135,13 @@ package enum VolumeBinder {
                             && before.contains { $0.target == now.target && $0.source == choice.next }
                     }
             }
-            draft.put(volume: record)
+            draft.put(record)
         }
     }
 
     /// Notes where the task of a global database has its data, for `RenamedDatabase`. It has no slot that could be bound.
     private static func noteUses(ofGlobal task: ClusterTask, on node: Node, _ draft: inout Draft) {
-        guard draft.folders != .ignored, task.jobIteration == nil, task.labels?[StackLabel.name] != nil else { return }
+        guard task.jobIteration == nil, task.labels?[StackLabel.name] != nil else { return }
         let places = task.dataMounts(nodeID: node.id, node.description).filter {
             $0.mount.readOnly != true && task.keepsDatabase(at: $0.mount.target)
         }
@@ -156,7 +154,7 @@ package enum VolumeBinder {
             let others = (record.uses ?? []).filter { $0.slot != task.slotName }
             let uses = (others + own).sorted { ($0.slot, $0.target) < ($1.slot, $1.target) }
             record.uses = uses.isEmpty ? nil : uses
-            draft.put(volume: record)
+            draft.put(record)
         }
     }
 
@@ -167,7 +165,7 @@ package enum VolumeBinder {
         if record.slots.isEmpty, record.state != .present {
             draft.delete(volume: record.id)
         } else {
-            draft.put(volume: record)
+            draft.put(record)
         }
     }
 

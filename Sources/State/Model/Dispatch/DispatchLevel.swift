@@ -70,20 +70,7 @@ public enum DispatchLevel {
     public static let taskReports = 3
 }
 
-/// A program or kernel feature that a host may lack. Unknown names are kept and ignored.
-public struct HostAbility: RawRepresentable, Codable, Sendable, Hashable {
-    public let rawValue: String
-
-    public init(rawValue: String) { self.rawValue = rawValue }
-
-    public static let btrfs = HostAbility(rawValue: "btrfs")
-    public static let haproxy = HostAbility(rawValue: "haproxy")
-    public static let rsync = HostAbility(rawValue: "rsync")
-    public static let restic = HostAbility(rawValue: "restic")
-    public static let ipv6 = HostAbility(rawValue: "ipv6")
-    /// The kernel filters traffic on bridges, which network policies need.
-    public static let bridgeFiltering = HostAbility(rawValue: "bridge-filtering")
-
+extension HostAbility {
     /// The abilities that level 0 announces as features.
     private static let features: [(ability: HostAbility, feature: DispatchFeatures)] = [
         (.btrfs, .btrfs), (.haproxy, .proxy), (.ipv6, .ipv6), (.bridgeFiltering, .policies),
@@ -93,19 +80,9 @@ public struct HostAbility: RawRepresentable, Codable, Sendable, Hashable {
     public static func all(in features: DispatchFeatures) -> [HostAbility] {
         Self.features.filter { features.contains($0.feature) }.map(\.ability)
     }
-
-    /// Whether a host of level 0 is taken to have it. One that has no feature is assumed, because such a host cannot announce it.
-    fileprivate func isImplied(by features: DispatchFeatures) -> Bool {
-        Self.features.first { $0.ability == self }.map { features.contains($0.feature) } ?? true
-    }
 }
 
 extension Node {
     /// Whether its agent has announced this `DispatchLevel`, or a higher one.
     public func reaches(dispatchLevel level: Int) -> Bool { dispatchLevel ?? 0 >= level }
-
-    /// Whether its host has the ability.
-    public func has(_ ability: HostAbility) -> Bool {
-        abilities?.contains(ability) ?? ability.isImplied(by: features ?? [])
-    }
 }

@@ -13,10 +13,10 @@ public struct NodeIsolation: Codable, Sendable, Equatable {
 
     public init(runtimes: [String]) { self.runtimes = runtimes }
 
-    /// What nodes of earlier versions are assumed to have. They reject a task whose runtime they lack.
-    public static var ofEarlierVersion: NodeIsolation {
+    /// What a node is assumed to have until it reports its isolation. It rejects a task whose runtime it lacks.
+    public static var unreported: NodeIsolation {
         var node = NodeIsolation(runtimes: ["runc", "crun"])
-        node.userNamespaceProblem = "clusterd has to be upgraded"
+        node.userNamespaceProblem = "the node has not reported its isolation yet"
         node.refusedRuntimes[Isolation.sandboxRuntime] = node.userNamespaceProblem
         return node
     }

@@ -15,11 +15,6 @@ public struct VolumeLimit: Codable, Sendable, Equatable {
         (mount.type ?? .volume) == .volume && mount.mounting == nil && mount.volumeName.map(sources.contains) ?? true
     }
 
-    /// The features that a node needs to enforce the limit. Earlier versions never reuse an anonymous volume, so they need none for those.
-    public func features(for spec: TaskSpec) -> DispatchFeatures {
-        spec.containerSpec?.mounts?.contains { $0.volumeName != nil && covers($0) } == true ? .volumes : []
-    }
-
     enum CodingKeys: String, CodingKey {
         case team = "Team"
         case sources = "Sources"

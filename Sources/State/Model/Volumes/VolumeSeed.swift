@@ -28,9 +28,6 @@ public struct VolumeSeed: Codable, Sendable, Equatable {
 }
 
 extension TaskSpec {
-    /// The lowest `DispatchLevel` of a node that can run it. Earlier versions would leave a volume with a seed empty.
-    public var dispatchLevel: Int { updatesSeeds ? DispatchLevel.volumeUpdates : hasSeeds ? DispatchLevel.folders : 0 }
-
     /// Whether one of its volumes has `VolumeSeed.updates`.
     public var updatesSeeds: Bool {
         containerSpec?.mounts?.contains { $0.volumeOptions?.seed?.updates == true } ?? false

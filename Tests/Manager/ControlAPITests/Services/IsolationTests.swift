@@ -23,7 +23,7 @@ import Testing
     /// `node2` is of an earlier version. `node1` has runsc and user namespaces.
     private func mixedCluster() throws -> World {
         var world = try World(seed: 35, nodes: 2)
-        try world.change(Node.self, "node2") { $0.features = .current.subtracting(.policies) }
+        try world.change(Node.self, "node2") { $0.abilities = [] }
         try world.change(Node.self, "node1") { $0.description.isolation = NodeIsolation(runtimes: ["crun", "runsc"]) }
         let network = Network(id: "guarded", createdAt: world.now, name: "guarded")
         try world.commit { try $0.put(network) }

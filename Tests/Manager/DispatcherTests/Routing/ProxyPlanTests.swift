@@ -30,7 +30,7 @@ import Testing
     @Test func onlyChosenNodesWithHAProxyRunIt() throws {
         var world = try World(seed: 30, nodes: 4)
         for node in ["node1", "node2"] {
-            try world.change(Node.self, node) { $0.features = DispatchFeatures.current.union(.proxy) }
+            try world.change(Node.self, node) { $0.abilities?.append(.haproxy) }
         }
         try world.change(Node.self, "node4") { $0.features = DispatchFeatures.current.subtracting(.routes) }
         #expect(AssignmentPlan(world.snapshot).proxies.nodeIDs.isEmpty)
@@ -65,7 +65,7 @@ import Testing
     func addressesThatAnAbsentProxyKnowsAreNotGivenOutUntilItsNodeReturns(status: NodeStatus) throws {
         var world = try World(seed: 30, nodes: 2)
         for node in ["node1", "node2"] {
-            try world.change(Node.self, node) { $0.features = DispatchFeatures.current.union(.proxy) }
+            try world.change(Node.self, node) { $0.abilities?.append(.haproxy) }
         }
         // 13 addresses: two for the proxies, and one for each service.
         try world.change(Network.self, "appnet") { $0.ipam.config = [.init(subnet: "10.9.0.0/28")] }

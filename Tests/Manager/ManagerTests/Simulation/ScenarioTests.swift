@@ -245,9 +245,6 @@ import Testing
     /// Its locks end with its record, also if its service is removed.
     @Test func taskWithTheDiscoveryAPIIsKeptUntilItsLostNodeIsRemoved() throws {
         var world = try World(seed: 7, nodes: 3)
-        for node in ["node1", "node2", "node3"] {
-            try world.change(Node.self, node) { $0.dispatchLevel = DispatchLevel.current }
-        }
         for name in ["db", "old"] { try world.add(name, mode: .global, labels: [DiscoveryLabel.enable: "true"]) }
         try world.settle()
         let kept: [ClusterTask] = (world.running("db") + world.running("old")).filter { $0.nodeID == "node1" }

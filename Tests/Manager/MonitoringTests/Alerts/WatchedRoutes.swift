@@ -47,7 +47,7 @@ final class WatchedRoutes {
         notifier = AlertNotifier(at: clock.monotonic)
         for number in 1...nodes {
             try world.change(Node.self, "node\(number)") {
-                $0.features = DispatchFeatures.current.union(.proxy)
+                $0.abilities = [.haproxy]
                 $0.dispatchLevel = DispatchLevel.current
                 $0.status.address = "10.1.0.\(number)"
             }

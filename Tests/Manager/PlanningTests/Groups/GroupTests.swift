@@ -137,22 +137,6 @@ import Testing
         expectPairs(world, count: 4)
     }
 
-    /// A node whose agent does not know members would run them in a network of their own.
-    @Test func nodesOfEarlierVersionsGetNoGroups() throws {
-        var world = try World(seed: 7, nodes: 2)
-        try world.change(Node.self, "node1") { $0.features = [.networkChanges] }
-        try create("proxy", labels: ["martlet.group": "web"], in: &world)
-        try create("web", .replicated(2), in: &world)
-        try world.settle()
-        expectPairs(world, count: 2)
-        #expect(Set(world.running("web").map(\.nodeID)) == ["node2"])
-        try world.change(Node.self, "node2") { $0.features = nil }
-        try world.updateService("web") { $0.mode = .replicated(3) }
-        try world.settle()
-        let waiting = world.snapshot.tasks(ofService: "web").first { $0.nodeID == nil }
-        #expect(waiting?.status.error?.contains("2 nodes to be upgraded first") == true)
-    }
-
     @Test func aNodeHasRoomForBoth() throws {
         var world = try World(seed: 7, nodes: 2)
         let half = ResourceRequirements(reservations: Resources(memoryBytes: 5 << 30))

@@ -13,9 +13,6 @@ import Testing
 
     init() throws {
         web = try UpdatedService(labels: ["martlet.ready": "tcp:80"], update: UpdateConfig(parallelism: 1))
-        for id in web.world.machines.keys.sorted() {
-            try web.world.change(Node.self, id) { $0.dispatchLevel = DispatchLevel.current }
-        }
         try web.world.settle()
         web.world.unhealthy = ["bb:2", "bb:3"]
     }

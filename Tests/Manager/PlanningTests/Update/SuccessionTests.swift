@@ -156,14 +156,4 @@ import Testing
         try web.world.settle()
         #expect(web.state == "completed" && web.images == ["bb:2"])
     }
-
-    @Test func noTaskIsHeldWhileAnEarlierManagerCouldLead() throws {
-        var web = try UpdatedService(.replicated(1))
-        try web.world.change(Node.self, "node1") { node in
-            (node.spec.role, node.description.protocolVersion) = (.manager, CommandLevel.heldTasks - 1)
-        }
-        try web.deploy("bb:2")
-        try web.world.reconcile()
-        #expect(web.images.isEmpty && web.world.snapshot.tasks(ofService: "web").allSatisfy { $0.replaces == nil })
-    }
 }

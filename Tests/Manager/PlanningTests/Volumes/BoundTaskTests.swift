@@ -237,14 +237,23 @@ import Testing
     /// The state is what a leader of an earlier version leaves: tasks and places, but no records.
     @Test(arguments: [UInt64(0), 1]) func anUpgradeBindsSlotsWhereTheyAre(replicas: UInt64) throws {
         var world = try World(seed: 3, nodes: 3)
-        world.storesVolumes = false
         try world.deploy("db", volumes: ["data"])
         let (home, tasks) = (world.nodes("db"), world.running("db").map(\.id))
         try world.set(home[0], .drain)
         try world.updateService("db") { $0.mode = .replicated(replicas) }
         try world.settle()
-        #expect(world.snapshot.count(ClusterVolume.self) == 0)
-        world.storesVolumes = true
+        let place = VolumePlace(slot: 1, nodeID: home[0], createdAt: world.now)
+        try world.change(Service.self, "db") {
+            ($0.hasVolumeRecords, $0.volumePlaces) = (nil, replicas == 0 ? [place] : nil)
+        }
+        for task in world.snapshot.tasks(ofService: "db") {
+            try world.change(ClusterTask.self, task.id) { $0.boundVolumes = nil }
+        }
+        try world.commit { transaction in
+            for record in transaction.snapshot.all(ClusterVolume.self) {
+                transaction.delete(ClusterVolume.self, record.id)
+            }
+        }
         try world.settle()
         #expect(world.snapshot.volumes(boundTo: "db.1").map(\.nodeID) == home)
         #expect(world.running("db").map(\.id) == (replicas == 0 ? [] : tasks))

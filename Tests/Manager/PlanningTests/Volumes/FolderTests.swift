@@ -110,26 +110,6 @@ struct FolderTests {
         }
     }
 
-    @Test func foldersBindNothingWhileAManagerOfAnEarlierVersionIsLeft() throws {
-        var test = try FolderWorld()
-        try test.add("db", ["/srv/db:/data"])
-        for _ in 0..<3 {
-            let world = test.world
-            let draft = test.world.reconciler.plan(
-                world.snapshot, .all, folders: .ignored, now: world.now, monotonic: world.elapsed,
-                identifiers: world.ids)
-            try test.world.apply(draft.transaction)
-            try test.world.stepAgents()
-        }
-        let snapshot = test.world.snapshot
-        #expect(snapshot.tasks(ofService: "db").map { $0.nodeID != nil && $0.data?.createdMounts == nil } == [true])
-        #expect(snapshot.count(FolderProbe.self) + snapshot.count(ClusterVolume.self) == 0)
-        // The round after the upgrade has no change of the service in its scope.
-        let (now, elapsed, ids) = (test.world.now, test.world.elapsed, test.world.ids)
-        let draft = test.world.reconciler.plan(snapshot, .none, now: now, monotonic: elapsed, identifiers: ids)
-        #expect(draft.snapshot.tasks(ofService: "db").map(\.boundVolumes) == [["/srv/db"]])
-    }
-
     @Test(arguments: 1...12 as ClosedRange<UInt64>) func taskNeverRunsAwayFromItsRowsUnderFaults(seed: UInt64) throws {
         var test = try FolderWorld(seed: seed)
         var random = SeededRandom(seed: seed)

@@ -7,7 +7,6 @@ import Testing
 @testable import Planning
 
 struct HostnamePlannerTests {
-    private func upgraded() throws -> World { try FolderWorld().world }
 
     private func names(_ id: String, in world: World) -> [String] {
         world.running(id).sorted { ($0.slot ?? 0, $0.nodeID ?? "") < ($1.slot ?? 0, $1.nodeID ?? "") }
@@ -17,7 +16,7 @@ struct HostnamePlannerTests {
     private func shortID(of task: ClusterTask) -> String { String(Digest.hex(Digest.sha256(task.id)).prefix(12)) }
 
     @Test func eachSlotKeepsItsNameThroughFailuresUpdatesAndRemoval() throws {
-        var world = try upgraded()
+        var world = try FolderWorld().world
         try world.deploy("db", volumes: ["data-{{.Task.Slot}}"], replicas: 2)
         let first = names("db", in: world)
         #expect(Set(first).count == 2)
@@ -31,7 +30,7 @@ struct HostnamePlannerTests {
     }
 
     @Test func servicesWithoutDataOrWithTheirOwnNameGetNone() throws {
-        var world = try upgraded()
+        var world = try FolderWorld().world
         try world.deploy("web", volumes: [])
         try world.deploy("reader", volumes: ["pages"]) { $0.taskTemplate.containerSpec?.mounts?[0].readOnly = true }
         try world.deploy("named", volumes: ["data"]) { $0.taskTemplate.containerSpec?.hostname = "broker" }
@@ -39,34 +38,20 @@ struct HostnamePlannerTests {
         #expect(world.snapshot.count(SlotHostname.self) == 0)
     }
 
-    @Test func upgradeReplacesNoTaskAndKeepsTheNameOfTheLastOne() throws {
+    @Test func taskWithoutARecordedNameKeepsRunningAndPassesItsNameOn() throws {
         var world = try World.withDatabase()
-        try world.change(Node.self, "node2") { $0.dispatchLevel = DispatchLevel.hostnames - 1 }
-        try world.fail("db")
+        let id = try #require(world.running("db").first?.id)
+        try world.change(ClusterTask.self, id) { $0.changeData { $0.hostname = nil } }
+        try world.commit { $0.delete(SlotHostname.self, "db.1") }
         let last = try #require(world.running("db").first)
-        try world.change(Node.self, "node2") { $0.dispatchLevel = DispatchLevel.hostnames }
         try world.settle()
         #expect(world.running("db").map(\.id) == [last.id])
-        let name = last.data?.hostname ?? shortID(of: last)
         try world.fail("db")
-        #expect(last.data?.hostname == nil && names("db", in: world) == [name])
-    }
-
-    @Test func upgradeOfTheLastManagerRecordsTheNamesOfAllServices() throws {
-        var world = try World.withDatabase()
-        try world.commit { $0.delete(SlotHostname.self, "db.1") }
-        var reconciler = Reconciler()
-        let counts = [false, true].map { isUpgraded in
-            reconciler.plan(
-                world.snapshot, isUpgraded ? .services([]) : .all, keepsHostnames: isUpgraded, now: world.now,
-                monotonic: world.elapsed, identifiers: RandomIdentifiers()
-            ).snapshot.count(SlotHostname.self)
-        }
-        #expect(counts == [0, 1])
+        #expect(last.data?.hostname == nil && names("db", in: world) == [shortID(of: last)])
     }
 
     @Test func volumeOfTheImageKeepsTheNameOfTheFirstContainer() throws {
-        var world = try upgraded()
+        var world = try FolderWorld().world
         try world.deploy("db", volumes: [], labels: [StackLabel.name: "shop"])
         let first = try #require(world.running("db").first)
         try world.report([NodeVolume(name: "0123456789abcdef", owner: "db.1")], from: world.nodes("db")[0])
@@ -75,7 +60,7 @@ struct HostnamePlannerTests {
     }
 
     @Test func globalServiceKeepsOneNameOnEachNode() throws {
-        var world = try upgraded()
+        var world = try FolderWorld().world
         try world.add("agent", mode: .global) {
             $0.taskTemplate.containerSpec?.mounts = FolderWorld.mounts(["data:/v"])
         }
@@ -86,7 +71,7 @@ struct HostnamePlannerTests {
     }
 
     @Test(arguments: [true, false]) func renamedServiceKeepsTheNameOnlyIfItRunsTheSameProgram(isSame: Bool) throws {
-        var world = try upgraded()
+        var world = try FolderWorld().world
         try world.deploy("db", volumes: ["data"])
         let first = names("db", in: world)
         try world.remove("db")
@@ -96,7 +81,7 @@ struct HostnamePlannerTests {
 
     @Test(arguments: [["other", "logs"], ["logs"], ["data", "logs", "other"]])
     func serviceWithOnlyAPartOfTheDataInCommonGetsItsOwnName(volumes: [String]) throws {
-        var world = try upgraded()
+        var world = try FolderWorld().world
         try world.deploy("db", volumes: ["data", "logs"])
         let first = names("db", in: world)
         try world.remove("db")
@@ -106,7 +91,7 @@ struct HostnamePlannerTests {
     }
 
     @Test func nameIsInheritedByOneSlotOnly() throws {
-        var world = try upgraded()
+        var world = try FolderWorld().world
         try world.deploy("db", volumes: ["logs"])
         let first = names("db", in: world)
         try world.remove("db")
@@ -116,7 +101,7 @@ struct HostnamePlannerTests {
     }
 
     @Test(arguments: ["shop", "blog"]) func anonymousVolumeCountsAsDataOnlyForAnotherStack(stack: String) throws {
-        var world = try upgraded()
+        var world = try FolderWorld().world
         let shop = [StackLabel.name: "shop"]
         try world.deploy("db", volumes: ["data"], labels: shop)
         let first = names("db", in: world)
@@ -130,7 +115,7 @@ struct HostnamePlannerTests {
     }
 
     @Test func nameIsDeletedWithTheLastBackupOfItsVolume() throws {
-        var world = try upgraded()
+        var world = try FolderWorld().world
         try world.deploy("db", volumes: ["data"])
         let record = try #require(world.snapshot.volumes(named: "data").first)
         let saved = SavedVolume(snapshotID: "", size: 1, labels: [:], method: .idle)

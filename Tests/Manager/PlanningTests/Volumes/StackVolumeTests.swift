@@ -304,9 +304,9 @@ import Testing
         let refusal = #expect(throws: Refusal.self) { try check(external, in: world).check() }
         #expect(refusal?.description.hasPrefix("the external volume old exists on no node") == true)
         #expect(refusal?.field == .mount("/v"))
-        try world.change(Node.self, "node1") { $0.features?.remove(.volumes) }
+        try world.change(Node.self, "node1") { $0.abilities = nil }
         try check(external, in: world).check()
-        try world.change(Node.self, "node1") { $0.features = .current }
+        try world.change(Node.self, "node1") { $0.abilities = [] }
         try world.report([NodeVolume(name: "old")], from: "node2")
         try check(external, in: world).check()
     }

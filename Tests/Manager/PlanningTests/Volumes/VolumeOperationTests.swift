@@ -201,10 +201,6 @@ import Testing
             #expect(throws: Refusal.self) { try cluster.move(to: node) }?.description
         }
         #expect(refusal(to: "node2") == "the volume data is on node2 already")
-        try cluster.world.change(Node.self, "node1") {
-            $0.features = DispatchFeatures.current.subtracting(.volumeOrders)
-        }
-        #expect(refusal(to: "node1") == "node1 runs an earlier version of clusterd. Upgrade it first")
         try cluster.world.updateService("db") {
             $0.taskTemplate.placement = Placement(constraints: ["node.hostname!=node3"])
         }

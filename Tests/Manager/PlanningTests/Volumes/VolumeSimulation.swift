@@ -57,7 +57,8 @@ struct VolumeSimulation {
         machines["node2"]?.leaseEnd = world.elapsed + VolumeSettings.lease
         for node in nodes {
             try world.change(Node.self, node) {
-                ($0.features, $0.clusterAddress) = (DispatchFeatures.current.union(.btrfs), "192.0.2.1:2377")
+                $0.abilities?.append(.btrfs)
+                $0.clusterAddress = "192.0.2.1:2377"
             }
         }
         try step()

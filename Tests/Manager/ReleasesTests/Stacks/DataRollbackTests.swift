@@ -84,7 +84,7 @@ import Testing
             refusal { try plan(unsaved, lost: ["saved"]) }.contains(
                 "jobs on node3 cannot be restored: its snapshot was"))
         var world = try await cluster().world
-        try world.change(Node.self, "node3") { $0.features = DispatchFeatures.current.union(.btrfs) }
+        try world.change(Node.self, "node3") { $0.abilities?.append(.btrfs) }
         var transaction = Transaction(world.snapshot, at: world.now)
         #expect(try plan(world, lost: ["saved"]).begin(in: &transaction).snapshots == [])
         #expect(transaction.snapshot.operations.flatMap(\.volumes).map(\.name).sorted() == ["jobs", "pages", "tables"])
