@@ -163,7 +163,7 @@ let sources: [[Target]] = [
     folder(
         "Base",
         module("HTTP", on: ["Channels", "Platform"]),
-        module("GRPC", on: ["Platform"]),
+        module("GRPC", on: ["Platform", "CNghttp2"]),
         module("Channels", on: ["Platform", "COpenSSL"]),
         module("Curl", on: ["Platform", "CLinux", "CCurl"]),
         module("YAML", on: ["Platform", "CYAML"]),
@@ -179,6 +179,7 @@ let sources: [[Target]] = [
         library("CYAML", pkgConfig: "yaml-0.1", debian: "libyaml-dev"),
         library("CZstd", pkgConfig: "libzstd", debian: "libzstd-dev"),
         library("CPCRE2", pkgConfig: "libpcre2-8", debian: "libpcre2-dev"),
+        library("CNghttp2", pkgConfig: "libnghttp2", debian: "libnghttp2-dev"),
         library("CCurl", pkgConfig: "libcurl", debian: "libcurl4-openssl-dev"),
     ],
     [.plugin(name: "EmbedFiles", capability: .buildTool(), exclude: ["embed"])],

@@ -14,7 +14,7 @@ enum Layers {
 
     /// The modules, from the bottom up. A module imports only modules of lower levels.
     static let levels: [[String]] = [
-        ["CLinux", "CSQLite", "COpenSSL", "CArchive", "CYAML", "CCurl", "CZstd", "CPCRE2"],
+        ["CLinux", "CSQLite", "COpenSSL", "CArchive", "CYAML", "CCurl", "CZstd", "CPCRE2", "CNghttp2"],
         ["Platform"],
         ["GoTemplate"],
         ["Channels", "Curl", "DockerAPI", "YAML", "TOML"],

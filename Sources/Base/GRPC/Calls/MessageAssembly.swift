@@ -9,7 +9,7 @@ struct MessageAssembly {
     static func frame(_ message: [UInt8]) -> [UInt8] {
         var bytes: [UInt8] = [0]
         bytes.reserveCapacity(5 + message.count)
-        bytes.append(number: UInt32(message.count))
+        for shift in [24, 16, 8, 0] { bytes.append(UInt8(truncatingIfNeeded: message.count >> shift)) }
         return bytes + message
     }
 
@@ -23,7 +23,7 @@ struct MessageAssembly {
     mutating func next() throws(GRPCStatus) -> [UInt8]? {
         guard buffer.count - start >= 5 else { return nil }
         guard buffer[start] == 0 else { throw GRPCStatus(.unimplemented, "compressed messages are not supported") }
-        let count = Int(buffer[(start + 1)..<(start + 5)].number)
+        let count = buffer[(start + 1)..<(start + 5)].reduce(0) { $0 << 8 | Int($1) }
         guard count <= Self.limit else {
             throw GRPCStatus(.resourceExhausted, "a message of \(count) bytes, where \(Self.limit) are allowed")
         }

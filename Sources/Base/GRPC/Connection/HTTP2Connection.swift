@@ -9,12 +9,12 @@ public final class HTTP2Connection: Sendable {
     private static let readBytes = 256 << 10
 
     private let transport: any ByteStream
-    private let state: Mutex<HTTP2State>
+    private let session: Mutex<HTTP2Session>
     private let bell = Bell()
 
     public init(_ transport: any ByteStream, as side: Side) {
         self.transport = transport
-        state = Mutex(HTTP2State(side == .client ? .client : .server))
+        session = Mutex(HTTP2Session(side))
     }
 
     /// Serves the connection until it ends; what is under way then is cancelled. Cancelling the caller ends it.
@@ -26,9 +26,9 @@ public final class HTTP2Connection: Sendable {
             await withDiscardingTaskGroup { group in
                 group.addTask { await self.write() }
                 while let bytes = try? await transport.read(upTo: Self.readBytes), !bytes.isEmpty {
-                    let (begun, isOver) = state.withLock { state in
-                        let begun = state.receive(bytes)
-                        return (begun, state.failure != nil)
+                    let (begun, isOver) = session.withLock { session in
+                        let begun = session.receive(bytes)
+                        return (begun, session.failure != nil)
                     }
                     bell.ring()
                     for id in begun {
@@ -49,13 +49,13 @@ public final class HTTP2Connection: Sendable {
 
     /// Ends the connection. Who waits for a stream gets an error.
     public func end() {
-        state.withLock { $0.end(.closed) }
+        session.withLock { $0.end(.closed) }
         bell.ring()
     }
 
     /// Begins a stream; for a client.
     func open(_ fields: [HeaderField]) throws(HTTP2Error) -> HTTP2Stream {
-        let id = try state.withLock { state throws(HTTP2Error) in try state.open(fields) }
+        let id = try session.withLock { session throws(HTTP2Error) in try session.open(fields) }
         bell.ring()
         return HTTP2Stream(id, of: self)
     }
@@ -64,7 +64,7 @@ public final class HTTP2Connection: Sendable {
     private func write() async {
         while true {
             let count = bell.count
-            let (bytes, isOver) = state.withLock { ($0.takeOutput(), $0.failure != nil) }
+            let (bytes, isOver) = session.withLock { ($0.takeOutput(), $0.failure != nil) }
             if !bytes.isEmpty {
                 guard (try? await transport.write(bytes)) != nil else { return end() }
                 // There is room again.
@@ -88,71 +88,72 @@ public final class HTTP2Connection: Sendable {
     }
 
     /// Returns when a stream has failed, or the task is cancelled.
-    private func failed(_ id: UInt32) async {
+    private func failed(_ id: Int32) async {
         while !Task.isCancelled {
             let count = bell.count
-            if state.withLock({ $0.failure != nil || $0.streams[id]?.failure != nil }) { return }
+            if session.withLock({ $0.failure != nil || $0.streams[id]?.failure != nil }) { return }
             await bell.wait(past: count)
         }
     }
 
     // MARK: For streams
 
-    func next(_ id: UInt32) async throws -> HTTP2State.Piece {
+    func next(_ id: Int32) async throws -> HTTP2Session.Part {
         while true {
             let count = bell.count
-            let piece = try state.withLock { state throws(HTTP2Error) in try state.take(id) }
-            if let piece {
+            let part = try session.withLock { session throws(HTTP2Error) in try session.take(id) }
+            if let part {
                 // The other end may be told that there is room.
-                if case .data = piece { bell.ring() }
-                return piece
+                if case .data = part { bell.ring() }
+                return part
             }
             try Task.checkCancellation()
             await bell.wait(past: count)
         }
     }
 
-    func send(_ bytes: [UInt8], on id: UInt32, isLast: Bool) async throws {
+    func send(_ bytes: [UInt8], on id: Int32, isLast: Bool) async throws {
         var rest = bytes[...]
-        repeat {
+        while true {
             let count = bell.count
-            let sent = try state.withLock { [rest] state throws(HTTP2Error) in
-                try state.send(rest, on: id, isLast: isLast)
+            let sent = try session.withLock { [rest] session throws(HTTP2Error) in
+                try session.send(rest, on: id, isLast: isLast)
             }
-            rest = rest.dropFirst(sent)
-            if sent > 0 || bytes.isEmpty {
+            if let sent {
                 bell.ring()
+                rest = rest.dropFirst(sent)
+                if rest.isEmpty { return }
             } else {
                 try Task.checkCancellation()
                 await bell.wait(past: count)
             }
-        } while !rest.isEmpty
+        }
     }
 
-    func send(_ fields: [HeaderField], on id: UInt32, isLast: Bool) throws(HTTP2Error) {
-        try state.withLock { state throws(HTTP2Error) in try state.send(fields, on: id, isLast: isLast) }
+    func send(_ fields: [HeaderField], on id: Int32, isLast: Bool) throws(HTTP2Error) {
+        try session.withLock { session throws(HTTP2Error) in try session.send(fields, on: id, isLast: isLast) }
         bell.ring()
     }
 
-    func close(_ id: UInt32) {
-        state.withLock { $0.close(id) }
+    func close(_ id: Int32) {
+        session.withLock { $0.close(id) }
         bell.ring()
     }
 }
 
 /// One exchange on a connection. Who lets go of it before its end takes it back.
 public final class HTTP2Stream: Sendable {
-    let id: UInt32
+    let id: Int32
     private let connection: HTTP2Connection
 
-    init(_ id: UInt32, of connection: HTTP2Connection) {
+    init(_ id: Int32, of connection: HTTP2Connection) {
         self.id = id
         self.connection = connection
     }
 
     deinit { connection.close(id) }
 
-    func next() async throws -> HTTP2State.Piece { try await connection.next(id) }
+    func next() async throws -> HTTP2Session.Part { try await connection.next(id) }
 
     /// Returns when all bytes are on their way, which a slow peer delays.
     func send(_ bytes: [UInt8], isLast: Bool = false) async throws {

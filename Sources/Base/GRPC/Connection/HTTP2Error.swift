@@ -1,3 +1,5 @@
+import CNghttp2
+
 /// A reason to end a connection or one of its streams early (RFC 9113, section 7).
 public struct HTTP2Error: Error, Equatable, CustomStringConvertible {
     /// Any number may come in.
@@ -6,11 +8,8 @@ public struct HTTP2Error: Error, Equatable, CustomStringConvertible {
 
         static let none = Code(number: 0)
         static let protocolError = Code(number: 1)
-        static let flowControl = Code(number: 3)
-        static let frameSize = Code(number: 6)
         static let refusedStream = Code(number: 7)
         static let cancelled = Code(number: 8)
-        static let compression = Code(number: 9)
         /// ENHANCE_YOUR_CALM.
         static let tooMuch = Code(number: 11)
     }
@@ -21,6 +20,11 @@ public struct HTTP2Error: Error, Equatable, CustomStringConvertible {
     init(_ code: Code, _ description: String) {
         self.code = code
         self.description = description
+    }
+
+    /// From the negative result of a function of nghttp2.
+    init(library result: Int) {
+        self.init(.protocolError, "HTTP/2 failed: \(String(cString: nghttp2_strerror(Int32(result))))")
     }
 
     static let closed = HTTP2Error(.cancelled, "the connection has ended")

@@ -7,9 +7,6 @@ public struct HeaderField: Hashable, Sendable {
         self.name = name
         self.value = value
     }
-
-    /// Its size as tables count it (RFC 7541, section 4.1).
-    var size: Int { name.utf8.count + value.utf8.count + 32 }
 }
 
 extension [HeaderField] {
