@@ -23,7 +23,6 @@ extension StandInDaemon {
         router.post("/cluster/jobs/{id}/runs") { [unowned self] request in
             let given = try await request.decode(JobRunRequest.self)
             let parameters = given.parameters
-            if given.key != nil, !state.withLock({ $0.knowsRunKeys }) { throw RequestJSON.unsupported("Key") }
             let known = state.withLock { $0.jobRuns.first { $0.key != nil && $0.key == given.key } }
             let number = state.withLock { state in
                 if let known { return known.number }
@@ -53,6 +52,7 @@ extension StandInDaemon {
     }
 
     func addSecrets(_ router: inout Router) {
+        router.get("/volumes") { _ in .text(#"{"Volumes":[]}"#) }
         router.get("/configs") { [unowned self] _ in try .json(state.withLock { $0.configs }) }
         router.post("/configs/create") { [unowned self] request in
             let spec = try await request.decode(FileSpec.self)
@@ -102,6 +102,7 @@ extension StandInDaemon {
     }
 
     func addNetworks(_ router: inout Router) {
+        router.get("/cluster/network/default") { _ in try .json(DefaultNetwork(isOn: false)) }
         router.get("/networks") { [unowned self] _ in try .json(state.withLock { $0.networks }) }
         router.post("/networks/create") { [unowned self] request in
             let body = try await request.decode(JSONValue.self)

@@ -58,8 +58,9 @@ final class StandInDaemon: Sendable {
         var jobRuns: [JobRun] = []
         /// Requests for runs that are carried out and then answered as if the leader was lost.
         var lostRunAnswers = 0
-        /// False for managers of an earlier version.
-        var knowsRunKeys = true
+        var alerts: [Alert] = []
+        /// The newest release of any stack, with the time that its tasks get.
+        var release: (record: StackRelease, timeout: Duration?)?
         /// The state, as `/swarm/backup` gives it and as `/swarm/restore` took it to its end.
         var backup: [UInt8] = []
         var restored: [UInt8]?
@@ -69,6 +70,7 @@ final class StandInDaemon: Sendable {
 
     let state = Mutex(State())
     let address: SocketAddress
+    let loop: EventLoop
     private let server: HTTPServer
     private let directory: TemporaryDirectory
 
@@ -77,7 +79,7 @@ final class StandInDaemon: Sendable {
         let path = directory.file("d.sock")
         self.directory = directory
         address = .unix(path)
-        let loop = try EventLoop(name: "stand-in")
+        loop = try EventLoop(name: "stand-in")
         let router = Mutex<Router?>(nil)
         server = HTTPServer(loop: loop) { request in
             guard let router = router.withLock({ $0 }) else { throw HTTPError(.serviceUnavailable, "starting") }
@@ -250,6 +252,8 @@ final class StandInDaemon: Sendable {
         addImages(&router)
         addNetworks(&router)
         addBackups(&router)
+        addStacks(&router)
+        router.get("/cluster/alerts") { [unowned self] _ in try .json(state.withLock { $0.alerts }) }
         router.get("/swarm") { [unowned self] _ in
             let left = state.withLock { state in
                 defer { state.rotationAnswers = max(0, state.rotationAnswers - 1) }

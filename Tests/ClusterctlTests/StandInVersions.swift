@@ -20,7 +20,7 @@ extension StandInDaemon {
                 }
                 let target = request.query["to"].map { " to=\($0)" } ?? ""
                 state.withLock { $0.versionCalls.append(call + target) }
-                return HTTPResponse(.ok)
+                return .text(#"{"Warnings":null}"#)
             }
         }
         router.post("/cluster/services/plan") { [unowned self] request in

@@ -75,8 +75,7 @@ enum Advice {
             return Failure(message, hint: "Run 'clusterctl \(kind) ls' to list \(kind)s.")
         case nil where error.isNotFound && message.hasPrefix("page not found"):
             return Failure(
-                message, hint: "This daemon or the leader is too old for the command. Upgrade clusterd on all managers."
-            )
+                message, hint: "Run 'clusterctl version' to compare the versions of clusterctl and the daemon.")
         case .wrongUnlockKey, .codeRequired, .unknownToken, .programNotFound, .programNotExecutable, .damagedBackup,
             nil:
             return Failure(message)

@@ -39,7 +39,7 @@ extension Endpoint {
             return Failure(
                 "cannot connect to the daemon at \(self)",
                 hint:
-                    "Check that ssh reaches the host, and that its user can run 'clusterctl version' there. It must be 0.3.0 or later.",
+                    "Check that ssh reaches the host, and that its user can run 'clusterctl version' there.",
                 exitStatus: Failure.Exit.unreachable)
         }
         var cause = error

@@ -54,14 +54,6 @@ extension Session {
     /// Finds a container as `withContainer` does, for the calls that enter its network. Returns its description.
     func containerForConnections(_ name: String) async throws -> JSONValue {
         let inspect = { (id: String) in try await engine.fetch(JSONValue.self, ["containers", id, "json"]) }
-        let container = try await withContainer(name, inspect) { try await inspect(self.container(of: $0)) }
-        do {
-            try await engine.call(.get, ["containers", container["Id"]?.text ?? "", "listeners"])
-        } catch let error as EngineError where error.isNotFound {
-            throw Failure(
-                "the node of \(name), or a manager, runs a version of clusterd without this command",
-                hint: "Run 'clusterctl cluster upgrade' first.")
-        }
-        return container
+        return try await withContainer(name, inspect) { try await inspect(self.container(of: $0)) }
     }
 }

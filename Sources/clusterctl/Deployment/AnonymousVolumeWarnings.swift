@@ -64,7 +64,7 @@ enum AnonymousVolumeWarnings {
         changes.services.filter { $0.existing == nil }.map(\.spec)
     }
 
-    /// None if the managers are of an earlier version, or the caller may not list volumes.
+    /// Empty if the caller may not list volumes.
     static func volumes(_ session: Session) async -> [VolumeSummary] {
         (try? await session.engine.fetch([VolumeSummary].self, ["cluster", "volumes"])) ?? []
     }

@@ -54,9 +54,7 @@ struct ProjectFiles {
         updatedPaths = stack.updatedPaths
         // On a node, production may mount the project's paths themselves.
         let choice = stack.production == nil || given == .none ? given : .all
-        guard choice != .none, !stack.relativeSources.isEmpty,
-            try await session.engine.releasesIfKept(of: stack.name) != nil
-        else { return }
+        guard choice != .none, !stack.relativeSources.isEmpty else { return }
         withheld = try await Self.productionData(in: stack, session)
         let present = try await session.engine.services(inStack: stack.name)
         known = present.flatMap(\.spec.taskTemplate.mountedImages).map { PinnedImage($0) }
@@ -180,15 +178,6 @@ struct ProjectFiles {
     // MARK: Writable paths
 
     private mutating func seedVolumes(of stack: inout Stack, _ places: ProjectPlaces, _ session: Session) async throws {
-        // An earlier leader would only name the member of the mount that it does not know.
-        if let new = places.volumes.first(where: { $0.presentSeed == nil }),
-            let nodes = try? await session.engine.fetch([Node].self, ["nodes"]), !nodes.isEmpty,
-            !nodes.contains(where: { $0.reaches(dispatchLevel: DispatchLevel.folders) })
-        {
-            throw Failure(
-                "the cluster runs an earlier version, which cannot make a volume of \(new.path)",
-                hint: "Upgrade clusterd on its nodes, or deploy with --files node to mount the paths of each node.")
-        }
         for volume in places.volumes {
             let seed = try await seed(of: volume, in: stack, places) { session.console.warn(of: [$0]) }
             if !volume.exists, volume.presentSeed == nil, !getsData {

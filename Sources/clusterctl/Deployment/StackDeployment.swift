@@ -71,13 +71,9 @@ struct StackDeployment {
             }
             let isUpdate = check.changes.services.contains { $0.existing != nil }
             let volumes = isUpdate ? await AnonymousVolumeWarnings.volumes(session) : []
-            if let progress = try await send(release, check.state, session) {
-                let hasChanges = !check.changes.isEmpty || (release.prunes && !check.changes.leftOver.isEmpty)
-                try await ReleaseFollower(arguments, session).follow(
-                    progress, saysResult: hasChanges || release.source != nil)
-            } else {
-                try await rollOut(release, from: check.state, session)
-            }
+            let hasChanges = !check.changes.isEmpty || (release.prunes && !check.changes.leftOver.isEmpty)
+            try await ReleaseFollower(arguments, session).follow(
+                try await send(release, session), saysResult: hasChanges || release.source != nil)
             await AnonymousVolumeWarnings.warnOfNewVolumes(check.changes, before: volumes, session)
             try await conclude(release.stack, check, session)
         }
@@ -224,19 +220,7 @@ struct StackDeployment {
         return (outdated.union(behind.keys), behind.omissions)
     }
 
-    /// - Returns: nil if the managers have a version without releases.
-    private func send(_ release: ReleaseSpec, _ state: StackState, _ session: Session) async throws -> ReleaseProgress?
-    {
-        guard state.releases != nil else {
-            guard stack.savesData != true else {
-                throw Failure(
-                    "x-martlet.save_data needs managers that keep releases", hint: "Upgrade all managers first.")
-            }
-            if stack.rollsBack {
-                session.console.warn(of: ["a failure is not rolled back until all managers support releases"])
-            }
-            return nil
-        }
+    private func send(_ release: ReleaseSpec, _ session: Session) async throws -> ReleaseProgress {
         do {
             return try await session.engine.fetch(
                 ReleaseProgress.self, EngineClient.releases(of: stack.name), method: .post, json: release)
@@ -249,16 +233,6 @@ struct StackDeployment {
             }
             throw error
         }
-    }
-
-    /// Does the work of the leader, for managers before version 0.3.0.
-    private func rollOut(_ release: ReleaseSpec, from state: StackState, _ session: Session) async throws {
-        let (console, isQuiet) = (session.console, arguments.flag("quiet"))
-        var rollout = StackRollout(release, session.engine, clock: SystemTime()) { console.print($0, isQuiet: isQuiet) }
-        try await ConvergenceWait.run(try await rollout.run(), of: stack.name, arguments, in: session)
-        try await rollout.prune()
-        let known = Set((state.secrets + state.configs).map(\.id))
-        try await rollout.removeOutdatedFiles { known.contains($0.id) }
     }
 
     private func conclude(_ deployed: Stack, _ check: StackCheck, _ session: Session) async throws {

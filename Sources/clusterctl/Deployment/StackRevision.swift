@@ -87,11 +87,7 @@ extension Session {
 extension PushSettings {
     /// Changes the override.
     mutating func editOverride(_ edit: (inout StackOverride) throws -> Void) throws {
-        guard var edited = override else {
-            throw stack.preview == nil
-                ? Failure("not all managers support overrides yet", hint: "Upgrade all managers first.")
-                : Failure("\(stack.id) is a preview, which has no override")
-        }
+        guard var edited = override else { throw Failure("\(stack.id) is a preview, which has no override") }
         do { try edit(&edited) } catch let error as ComposeError { throw Failure("\(error)") }
         override = edited
     }

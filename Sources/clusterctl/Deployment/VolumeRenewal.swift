@@ -14,19 +14,8 @@ struct VolumeRenewal {
     private let id = Identifier.randomHex(bytes: 8)
 
     /// Nil without the option.
-    ///
-    /// - Throws: `Failure` if a node would ignore the request.
-    init?(_ arguments: Arguments, _ session: Session) async throws {
+    init?(_ arguments: Arguments, _ session: Session) {
         guard arguments.flag(Self.option.name) else { return nil }
-        // A token may lack the permission to list nodes.
-        let nodes = (try? await session.engine.nodes()) ?? []
-        if let node = nodes.first(where: {
-            $0.status.state == .ready && !$0.reaches(dispatchLevel: DispatchLevel.volumeUpdates)
-        }) {
-            throw Failure(
-                "\(node.description.hostname) runs an earlier version, which cannot renew anonymous volumes",
-                hint: "Upgrade clusterd on all nodes first.")
-        }
         session.console.line(
             "Anonymous volumes get the image's files, unless it has none for them or runs a database. "
                 + "Their current files are kept in volumes named ID.old-DATE")

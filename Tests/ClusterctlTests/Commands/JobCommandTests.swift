@@ -38,15 +38,6 @@ import Testing
         #expect(daemon.state.withLock { $0.jobRuns.count } == 2)
     }
 
-    @Test func aRequestToManagersWithoutKeysIsNotRepeated() async throws {
-        let daemon = try StandInDaemon()
-        daemon.state.withLock { ($0.knowsRunKeys, $0.lostRunAnswers) = (false, 1) }
-        let unknown = await daemon.run("job", "run", "import")
-        #expect(unknown.status == 69 && unknown.error.contains("job history import"), "\(unknown)")
-        #expect(await daemon.run("job", "run", "import", "--key", "k").error.contains("Upgrade clusterd"))
-        #expect(await daemon.run("job", "run", "import").output == "import run 2 started\n")
-    }
-
     /// scenarios.md, Jobs, 12: the listing says that the tag has moved.
     @Test func runsAreListed() async throws {
         let daemon = try StandInDaemon()

@@ -114,7 +114,8 @@ import Testing
         #expect(plan.hasPrefix("~ service shop_b releases port 82\n~ service shop_a  its tasks stay\n"), "\(plan)")
         let result = await daemon.run("stack", "deploy", "-c", file, "--detach", "shop")
         #expect(
-            result.output == "service shop_b releases port 82\nservice shop_a updated\nservice shop_b updated\n",
+            result.output == "service shop_b releases port 82\nservice shop_a updated\nservice shop_b updated\n"
+                + "Release 2 of shop is starting\n",
             "\(result)")
         let checked = (daemon.state.withLock { $0.checked }?["Services"]?.array ?? []).map { spec in
             (spec["EndpointSpec"]?["Ports"]?.array ?? []).compactMap { $0["PublishedPort"] }

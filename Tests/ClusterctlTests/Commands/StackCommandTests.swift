@@ -27,7 +27,9 @@ import Testing
         let made = await daemon.run("stack", "deploy", "-c", file, "--detach", "shop")
         #expect(made.status == 0, "\(made)")
         #expect(made.output.hasPrefix("network shop_default created\nconfig shop_conf-"))
-        #expect(made.output.hasSuffix("created\nservice shop_web created\nservice shop_db created\n"))
+        #expect(
+            made.output.hasSuffix(
+                "created\nservice shop_web created\nservice shop_db created\nRelease 1 of shop is starting\n"))
         #expect(
             made.error
                 == "Warning: \(file):2: service web, isolation: not supported by clusters\n"
@@ -44,7 +46,10 @@ import Testing
             folder)
         let changed = await daemon.run("stack", "deploy", "-c", file, "--detach", "--prune", "shop")
         #expect(changed.output.hasPrefix("config shop_conf-"), "\(changed)")
-        #expect(changed.output.hasSuffix("created\nservice shop_web updated\nservice shop_db removed\n"), "\(changed)")
+        #expect(
+            changed.output.hasSuffix(
+                "created\nservice shop_web updated\nservice shop_db removed\nRelease 3 of shop is starting\n"),
+            "\(changed)")
         #expect(daemon.state.withLock { $0.configs.count } == 2)
         // Scenario 12: networks go when the last task has ended.
         daemon.state.withLock { $0.busyAnswers = 2 }
@@ -83,7 +88,9 @@ import Testing
         _ = try write(Self.text.replacing("web:1", with: "web:2"), folder)
         let changed = await daemon.run("stack", "deploy", "-c", file, "--detach", "shop")
         #expect(changed.status == 0, "\(changed)")
-        #expect(changed.output == "service shop_web updated\nservice shop_db updated\n", "\(changed)")
+        #expect(
+            changed.output == "service shop_web updated\nservice shop_db updated\nRelease 2 of shop is starting\n",
+            "\(changed)")
         #expect(try daemon.service("shop_db").spec.taskTemplate.containerSpec?.image == "db:1")
     }
 
@@ -100,7 +107,9 @@ import Testing
         _ = try write(Self.text.replacing("web:1", with: "web:2").replacing("db:1", with: "db:2"), folder)
         let changed = await daemon.run("stack", "deploy", "-c", file, "--detach", "shop")
         #expect(changed.status == 0, "\(changed)")
-        #expect(changed.output == "service shop_web updated\nservice shop_db created\n", "\(changed)")
+        #expect(
+            changed.output == "service shop_web updated\nservice shop_db created\nRelease 2 of shop is starting\n",
+            "\(changed)")
     }
 
     /// As 'docker compose up' does it, from a folder with nothing but the file.
@@ -111,7 +120,7 @@ import Testing
         let file = folder.file("My.Shop/compose.yaml")
         try Files.write(file, Array("services: {web: {image: \"web:1\", volumes: [\"./data/www:/www\"]}}".utf8))
         let made = await daemon.run("stack", "deploy", "-c", file, "--detach")
-        #expect(made.output.hasSuffix("service myshop_web created\n"), "\(made)")
+        #expect(made.output.hasSuffix("service myshop_web created\nRelease 1 of myshop is starting\n"), "\(made)")
         #expect(made.output.contains("data/www created"))
         #expect(Files.isDirectory(folder.file("My.Shop/data/www")))
         try Files.write(file, Array("name: other\nservices: {web: {image: \"web:1\"}}".utf8))
@@ -149,7 +158,7 @@ import Testing
         #expect(result.status == 1)
         #expect(
             result.error.hasPrefix(
-                "clusterctl: db is not healthy"), "\(result)")
+                "clusterctl: Release 1 failed: db is not healthy"), "\(result)")
         #expect(daemon.state.withLock { $0.services.values.map(\.name) } == ["shop_db"])
     }
 
@@ -178,7 +187,7 @@ import Testing
         #expect(result.status == 1, "\(result)")
         #expect(
             result.error.hasPrefix(
-                "clusterctl: db was rolled back"), "\(result)")
+                "clusterctl: Release 3 failed: db was rolled back"), "\(result)")
         #expect(try daemon.service("shop_api").spec.taskTemplate.containerSpec?.image == "api:2")
     }
 
@@ -195,7 +204,9 @@ import Testing
         }
         _ = try write("services: {web: {image: \"web:2\"}}", folder)
         let result = await daemon.run("stack", "deploy", "-c", file, "shop")
-        #expect(result.status == 1 && result.error.hasPrefix("clusterctl: shop_web was rolled back"), "\(result)")
+        #expect(
+            result.status == 1 && result.error.hasPrefix("clusterctl: Release 2 failed: shop_web was rolled back"),
+            "\(result)")
     }
 
     /// The first deployment may have failed, or was interrupted.
@@ -210,7 +221,7 @@ import Testing
             }
         }
         let again = await daemon.run("stack", "deploy", "-c", file, "--timeout", "300ms", "shop")
-        #expect(again.status == 1 && again.error.hasPrefix("clusterctl: shop_web "), "\(again)")
+        #expect(again.status == 1 && again.error.hasPrefix("clusterctl: Release 2 failed: shop_web "), "\(again)")
         #expect(await daemon.run("stack", "deploy", "-c", file, "--detach", "shop").output == "shop is up to date\n")
     }
 
@@ -264,8 +275,8 @@ import Testing
         let plan = await daemon.run("stack", "plan", "-c", file, "shop")
         #expect(plan.output.hasPrefix("~ service shop_migrate  has failed and runs again") == runsAgain, "\(plan)")
         let again = await daemon.run("stack", "deploy", "-c", file, "--detach", "shop")
-        #expect(
-            again.output == (runsAgain ? "service shop_migrate has failed and runs again\n" : "shop is up to date\n"))
+        let rerun = "service shop_migrate has failed and runs again\nRelease 2 of shop is starting\n"
+        #expect(again.output == (runsAgain ? rerun : "shop is up to date\n"))
         #expect(try daemon.service("shop_migrate").spec.taskTemplate.forceUpdate == (runsAgain ? 1 : nil))
     }
 

@@ -4,9 +4,9 @@ import Platform
 import Synchronization
 import Testing
 
+@testable import APIClient
 @testable import clusterctl
 
-/// The stand-in has no route for alerts, like managers of command level 12.
 @Suite(.timeLimit(.minutes(15))) struct StatusTests {
     private func warnings(_ daemon: StandInDaemon) async -> [Substring] {
         await daemon.run("status").output.split(separator: "\n").filter { $0.hasPrefix("Warning: ") }
@@ -15,7 +15,12 @@ import Testing
     @Test func theProblemOfANodeIsShownOnce() async throws {
         let daemon = try StandInDaemon()
         #expect(await warnings(daemon).isEmpty)
-        daemon.state.withLock { $0.nodes[1].problem = "the disk is full" }
+        daemon.state.withLock { state in
+            state.nodes[1].problem = "the disk is full"
+            state.alerts = [
+                Alert(kind: "node-problem", about: .init("node", name: "host2"), reason: "host2: the disk is full")
+            ]
+        }
         #expect(await warnings(daemon) == ["Warning: host2: the disk is full"])
         #expect(await daemon.run("status").output.ranges(of: "the disk is full").count == 1)
     }
@@ -23,17 +28,13 @@ import Testing
     @Test func theOldEntryOfAHostIsNamedWithTheCommandThatRemovesIt() async throws {
         let daemon = try StandInDaemon()
         daemon.state.withLock { $0.nodes[1].status.state = .down }
-        #expect(await warnings(daemon).isEmpty, "the host has not joined again")
+        #expect(daemon.state.withLock { $0.nodes }.oldEntryWarnings.isEmpty, "the host has not joined again")
         daemon.state.withLock { state in
             var new = state.nodes[1]
             (new.id, new.status.state) = ("node3", .ready)
             state.nodes.append(new)
         }
-        let lines = await warnings(daemon)
+        let lines = daemon.state.withLock { $0.nodes }.oldEntryWarnings.values
         #expect(lines.count == 1 && lines.first?.contains("run 'clusterctl node rm node2aaa") == true, "\(lines)")
-    }
-
-    @Test func alertLsAsksForAnUpgrade() async throws {
-        #expect(await (try StandInDaemon()).run("alert", "ls").error.contains("the managers do not support alerts"))
     }
 }

@@ -16,7 +16,7 @@ import Testing
     }
 
     @Test(
-        "earlier versions send a message alone",
+        "Docker sends a message alone",
         arguments: [
             (500, "rpc error: code = Unknown desc = update out of sequence", .outOfSequence),
             (503, "This node is not a swarm manager. Worker nodes can't be used", .notAManager),

@@ -1,6 +1,6 @@
 // What the nodes have, what their tasks need, and what the loss of a node or a site would cause.
 
-import { ApiError, get } from '../cluster/client.js';
+import { get } from '../cluster/client.js';
 import { query } from '../cluster/query.js';
 import { cluster, markChanged } from '../cluster/state.js';
 import { href, parameter, setParameters } from '../ui/address.js';
@@ -32,9 +32,6 @@ export function capacityView() {
     value && muted(['Updated ', time(value.loadedAt)]),
     button('Refresh', () => markChanged('capacity'), { key: 'r' }),
   ];
-  if (error instanceof ApiError && error.status === 404) {
-    return [header('Capacity', { tools }), empty('This version does not report capacity. Upgrade the managers.')];
-  }
   return [
     header('Capacity', { tools }),
     value && error && notice('warning', `This report may be out of date: ${error.message}`),

@@ -5,8 +5,6 @@ package import Platform
 
 /// One run of `clusterctl doctor`: the reports of nodes, and the findings about them and the paths between them.
 package struct Examination: Sendable {
-    /// The command level of the first release that answers the steps of a diagnosis.
-    private static let firstLevel = 13
     private static let upgrade = "Run 'clusterctl cluster upgrade'."
 
     /// The nodes that have answered.
@@ -31,7 +29,6 @@ package struct Examination: Sendable {
             of: checked, beside: Self.members(others, engine: engine, time: time),
             needsEncryption: networks.contains(where: \.isEncrypted)
         ).run()
-        // A leader of an earlier version does not know the route.
         let pool = try? await engine.fetch(AddressPool.self, ["cluster", "network", "pool"])
         findings += OverlapCheck(networks: networks, pool: pool).findings(
             on: nodes.compactMap { node in
@@ -53,7 +50,6 @@ package struct Examination: Sendable {
             guard !hosts.isEmpty, names?.contains(report.name) != false else { return nil }
             let addresses = hosts.flatMap { host in ports.map { "\(host):\($0)" } }
             let others = Array((examined[(number + 1)...] + examined[..<number]).prefix(2))
-            // A node of an earlier version does not know the step.
             let answers = await others.mapSideBySide { try await $0.examiner.blocked(among: addresses) }
             let blocked = addresses.filter(Set(answers.flatMap { (try? $0.get()) ?? [] }).contains)
             guard !blocked.isEmpty else { return nil }
@@ -155,14 +151,6 @@ package struct Examination: Sendable {
                     "Run 'clusterctl doctor' on its host. If the host is gone for good, run 'clusterctl node rm \(node.id)'."
             )
         }
-        guard node.description.protocolVersion ?? 0 >= Self.firstLevel else {
-            return Finding(
-                .warning, .nodes, on: name, "version \(node.description.engine.engineVersion) cannot be examined",
-                advice: upgrade)
-        }
-        if (error as? EngineError)?.isNotFound == true {
-            return Finding(.warning, .nodes, on: name, "the leader's version cannot examine nodes", advice: upgrade)
-        }
         return Finding(
             .error, .nodes, on: name, "the node does not respond: \(error.firstLine)",
             advice: "Run 'systemctl status clusterd' and 'clusterctl doctor' on its host.")
@@ -175,8 +163,7 @@ package struct Examination: Sendable {
         let newest = all.max { version($0).lexicographicallyPrecedes(version($1)) }
         return nodes.filter { $0.status.state == .ready }.flatMap { node in
             var findings: [Finding] = []
-            // A node below the first level has the finding that it cannot be examined.
-            if node.description.protocolVersion ?? 0 >= firstLevel, let newest, version(node) != version(newest) {
+            if let newest, version(node) != version(newest) {
                 let problem =
                     "version \(node.description.engine.engineVersion) is older than that of \(newest.displayName)"
                 findings.append(Finding(.warning, .nodes, on: node.displayName, problem, advice: upgrade))

@@ -54,7 +54,7 @@ struct RemoteHost: Sendable {
 
     /// Makes sure that this is the host of `node`, whose label or address may be outdated.
     func confirm(isHostOf node: Node) async throws {
-        // The files also identify a host whose daemon is of an earlier release, or has stopped.
+        // The files also identify a host whose daemon has stopped.
         let script = #"""
             [ -d "/run/clusterd/netns/$1" ] || grep -qs "\"nodeID\" *: *\"$1\"" /var/lib/clusterd/identity.json ||
                 clusterctl --host unix:///run/clusterd/clusterd.sock info --format '{{.Swarm.NodeID}}' | grep -qxF -- "$1"

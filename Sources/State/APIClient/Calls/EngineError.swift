@@ -8,7 +8,7 @@ package struct EngineError: Error, CustomStringConvertible {
     /// The kind of error that scripts and commands depend on; nil for others.
     package var reason: ErrorReason?
 
-    /// - Parameter reason: as the daemon sent it; earlier versions say it by their message alone.
+    /// - Parameter reason: as the daemon sent it. Without one, it is derived from the message.
     package init(status: Int, message: String, reason: String? = nil) {
         self.status = status
         self.message = message

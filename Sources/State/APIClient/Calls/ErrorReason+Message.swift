@@ -2,7 +2,7 @@ package import DockerAPI
 import Platform
 
 extension ErrorReason {
-    /// Words by which errors are known that come without a reason: those of earlier versions, and of the discovery API.
+    /// Phrases that identify errors without a reason: those of Docker during an import, and of the discovery API.
     private static let words: KeyValuePairs<String, ErrorReason> = [
         "not a swarm manager": .notAManager, "this node is not a manager": .notAManager,
         "not part of a swarm": .notAMember, "already part of a swarm": .alreadyAMember,

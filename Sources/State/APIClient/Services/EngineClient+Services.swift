@@ -16,12 +16,12 @@ extension EngineClient {
 
     /// Returns a service to one of its versions.
     ///
-    /// - Returns: the warnings of the managers. Those before version 0.6.0 send an empty response.
+    /// - Returns: the warnings of the managers.
     package func rollBack(_ service: Service, to number: Int) async throws -> [String] {
-        let response = try await call(
-            .post, ["cluster", "services", service.id, "rollback"],
-            query: [("version", "\(service.version.index)"), ("to", "\(number)")])
-        return (try? HTTPJSON.decode(Updated.self, from: response))?.warnings ?? []
+        try await fetch(
+            Updated.self, ["cluster", "services", service.id, "rollback"],
+            query: [("version", "\(service.version.index)"), ("to", "\(number)")], method: .post
+        ).warnings ?? []
     }
 
     /// Has the managers try a change on a copy of their state.

@@ -20,7 +20,7 @@ public struct AuditListing: Codable, Sendable {
     public static let entryLimit = 1_000
 
     public var entries: [Entry] = []
-    /// The names of nodes that gave no answer: they are down, or of an earlier version.
+    /// The names of nodes that did not respond.
     public var missingNodes: [String] = []
 
     public init() {}

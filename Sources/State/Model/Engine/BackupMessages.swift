@@ -27,7 +27,7 @@ public struct RestoreAnswer: Codable, Sendable, Equatable {
     public var takenAt: Timestamp
     /// Nodes of the state that are to come back.
     public var workers: Int
-    /// The backup's root certificate could not be used any more: all other nodes have to join again. Nil from earlier versions.
+    /// The backup's root certificate could not be used any more: all other nodes have to join again.
     public var hasNewRoot: Bool?
 
     public init(

@@ -33,7 +33,7 @@ public struct SystemInfo: Codable, Sendable, Equatable {
     public var pidsLimit = true
     public var ipv4Forwarding = true
     public var warnings: [String]?
-    /// Whether the daemon logs what its loops decide. This and what follows is nil from earlier versions.
+    /// Whether the daemon logs what its loops decide.
     public var debug: Bool?
     public var swapLimit: Bool?
     public var cpuPeriodLimit: Bool?

@@ -11,11 +11,7 @@ enum AlertList: Command {
         notes: ["The list is empty when all is well. A token sees only alerts about objects that it may read."])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
-        guard let alerts = try await session.alerts() else {
-            throw Failure(
-                "the managers do not support alerts", hint: "Upgrade clusterd on them, or run 'clusterctl status'.")
-        }
-        let rows = alerts.map { row in
+        let rows = try await session.alerts().map { row in
             let alert = row.value
             let cells = [
                 alert.id, alert.severity.rawValue + (alert.silencedUntil == nil ? "" : " (silenced)"), alert.kind,
@@ -34,13 +30,8 @@ enum AlertList: Command {
 }
 
 extension Session {
-    /// The cluster's alerts; nil if the managers are of a version without them.
-    func alerts() async throws -> [Fetched<Alert>]? {
-        do {
-            return try await engine.fetch([Fetched<Alert>].self, ["cluster", "alerts"])
-        } catch let error as EngineError where error.isNotFound || error.status == 403 {
-            // Such managers refuse a path that they do not know to all but administrators.
-            return nil
-        }
+    /// The alerts about the objects that the caller may read.
+    func alerts() async throws -> [Fetched<Alert>] {
+        try await engine.fetch([Fetched<Alert>].self, ["cluster", "alerts"])
     }
 }

@@ -8,8 +8,6 @@ enum AlertReceivers: Command {
     static let path = ["cluster", "alerts", "receivers"]
 
     private static let fileBytes = 16 << 10
-    /// The command level of the first release that knows `AlertReceiver.hasLaterSettings`.
-    private static let settingsLevel = 14
     private static let formats = AlertReceiver.Format.allCases.map(\.rawValue)
 
     static let syntax = Syntax(
@@ -47,7 +45,7 @@ enum AlertReceivers: Command {
     static func run(_ arguments: Arguments, in session: Session) async throws {
         switch (arguments.positionals[0], arguments.positionals.dropFirst().first) {
         case ("add", let name?):
-            try await add(try receiver(named: name, from: arguments), in: session)
+            try await session.engine.call(.post, path, json: try receiver(named: name, from: arguments))
             session.console.line("\(name) added. Try it with 'clusterctl alert test \(name)'")
         case ("rm", let name?):
             try await session.engine.call(.delete, path + [name])
@@ -76,19 +74,6 @@ enum AlertReceivers: Command {
         let status = receiver.failure.map { "failing: \($0)" } ?? "ok"
         let selection = receiver.format == .ping ? ["", "", ""] : [severity, stacks, news]
         return [receiver.name, receiver.format.rawValue, address] + selection + [status]
-    }
-
-    private static func add(_ receiver: AlertReceiver, in session: Session) async throws {
-        // An earlier leader would drop the settings that it does not know, and send a team the alerts of all others.
-        if receiver.hasLaterSettings {
-            let nodes = try await session.engine.nodes()
-            let leader = nodes.first { $0.managerStatus?.leader == true }
-            guard leader.map({ $0.description.protocolVersion ?? 0 >= settingsLevel }) ?? true else {
-                throw Failure(
-                    "the leader does not support such a receiver yet", hint: "Upgrade clusterd on all managers first.")
-            }
-        }
-        try await session.engine.call(.post, path, json: receiver)
     }
 
     private static func receiver(named name: String, from arguments: Arguments) throws -> AlertReceiver {

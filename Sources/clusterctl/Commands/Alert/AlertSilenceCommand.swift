@@ -37,7 +37,7 @@ enum AlertSilenceCommand: Command {
             match: match, seconds: try arguments.nanoseconds("for").map { $0 / 1_000_000_000 } ?? defaultSeconds,
             comment: arguments.value("comment"))
         let silence = try await session.engine.fetch(AlertSilence.self, path, method: .post, json: request)
-        let count = try await session.alerts()?.count { silence.matches($0.value) } ?? 0
+        let count = try await session.alerts().count { silence.matches($0.value) }
         session.console.line("\(match) is silenced until \(silence.until), and matches \(count) of the current alerts")
     }
 }

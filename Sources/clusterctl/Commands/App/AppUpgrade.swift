@@ -40,7 +40,7 @@ enum AppUpgrade: Command {
             "The template \(template.summary.id) \(template == former.template ? "is the same" : "has changed" + step)")
         session.console.warn(of: application.project.warnings.filter { !former.project.warnings.contains($0) })
         let agreed = try await former.withDefinition { former.requests(of: $0.stack) }
-        let builds = try await StackUpgradeCommand.planIfKnown(of: former.name, session)?.builds ?? [:]
+        let builds = try await StackUpgradeCommand.checkRegistries(for: former.name, session)?.builds ?? [:]
         try await application.withDefinition { definition in
             var deployment = try await application.deployment(
                 of: definition, reason: "upgrade to \(versions[1].prefix(40))", arguments, session)

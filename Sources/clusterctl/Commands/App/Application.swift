@@ -37,16 +37,13 @@ struct Application {
         _ template: AppTemplate, _ settings: PushSettings, _ arguments: Arguments, after former: Application? = nil,
         copying copied: [String: StackSettings.Variable]? = nil, _ session: Session
     ) throws {
-        guard let listeners = settings.listeners else {
-            throw Failure("the managers do not support applications yet", hint: "Upgrade all managers first.")
-        }
         let variables = copied ?? settings.stack.variables
         let given = try Self.variables(arguments, over: variables)
         var choices = TemplateProject.Choices(
             stack: settings.stack.id, variables: variables.merging(given) { $1 }, at: session.now)
         choices.domain = arguments.value("domain")?.lowercased()
         choices.defaultDomain = settings.cluster.host(of: settings.stack.id)
-        choices.httpsPort = listeners.httpsPort
+        if let listeners = settings.listeners { choices.httpsPort = listeners.httpsPort }
         choices.formerEnvironment = former?.project.environment ?? [:]
         do { project = try TemplateProject(template, choices) } catch {
             throw Failure(

@@ -47,9 +47,7 @@ struct TemplateSourceOption {
 
     private func builtInSummaries() async throws -> [AppTemplate.Summary] {
         guard arguments.value("templates") ?? origin == nil else { return [] }
-        // Earlier managers ignore the query.
-        let listed: [AppTemplate.Summary] = try await read([], query: [("built-in", "1")]) { try $0.summaries() }
-        return listed.filter { $0.isBuiltIn == true }
+        return try await read([], query: [("built-in", "1")]) { try $0.summaries() }
     }
 
     /// Another user may have recorded the origin. A manager that runs the command for the dashboard must not open its own files for it.
@@ -68,13 +66,7 @@ struct TemplateSourceOption {
         _ path: [String], query: [(String, String?)] = [], _ body: (TemplateFolder) throws -> Value
     ) async throws -> Value {
         guard let place = try arguments.value("templates") ?? origin.map(Self.checked) else {
-            do {
-                return try await session.engine.fetch(Value.self, ["cluster", "templates"] + path, query: query)
-            } catch let error
-                as EngineError where error.status == 404
-            {
-                throw Failure("the managers have no templates", hint: "Upgrade all managers first.")
-            }
+            return try await session.engine.fetch(Value.self, ["cluster", "templates"] + path, query: query)
         }
         guard !Files.exists(place), GitAddress(place) != nil else { return try body(TemplateFolder(at: place)) }
         session.console.warn("Fetching the templates")

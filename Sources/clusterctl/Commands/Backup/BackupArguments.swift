@@ -93,11 +93,9 @@ extension Session {
         -> [Fetched<VolumeBackup>]
     {
         let name = name.map { NodeVolume.isFolder($0) ? FolderPath.normalized($0) : $0 }
-        // A leader of an earlier version ignores the scope.
         return try await engine.fetch(
             [Fetched<VolumeBackup>].self, ["cluster", "volume-backups"],
-            query: ([("name", name), ("backup", backupID)] + scope.query).filter { $0.1 != nil }
-        ).filter { scope.includes($0.value) }
+            query: ([("name", name), ("backup", backupID)] + scope.query).filter { $0.1 != nil })
     }
 
     /// The one backup of a volume that `--backup` and `--node` choose.

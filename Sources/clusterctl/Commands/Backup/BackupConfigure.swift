@@ -66,9 +66,6 @@ enum BackupConfigure: Command {
             guard let isOn = changes.hasReminder else { throw arguments.usage("backups are not set up. Give --target") }
             return session.console.line("backups are not set up, and the reminder is \(isOn ? "on" : "off")")
         }
-        if let (stack, plan) = changes.stacks?.first, plan.schedule != "", settings.stacks?[stack] == nil {
-            throw Failure("the managers do not know the settings of stacks. Upgrade them first")
-        }
         let kept = { (stack: String?) in
             BackupSettings.Period.allCases.map { ($0, settings.count(of: $0, for: stack)) }.filter { $1 > 0 }
                 .map { "\($0)=\($1)" }.joined(separator: ", ")

@@ -78,7 +78,7 @@ enum BackupDrill: Command {
 
     /// Prints the last drill of each stack below the table of backups, and asks for a choice if none was made.
     static func list(after listing: BackupListing, in session: Session) async throws {
-        // Managers of earlier versions have no drills.
+        // The caller may lack the permission to read drills.
         guard case .table = session.format, let all = try? await session.drills() else { return }
         let drills = all.filter { $0.keptName == nil }
         let shown = drills.filter { drill in

@@ -27,9 +27,6 @@ enum BackupRun: Command {
             BackupListing.Entry.self, ["cluster", "backups"],
             query: arguments.nodeQuery + arguments.positionals.map { ("volume", $0) }
                 + arguments.values("stack").map { ("stack", $0) } + pin, method: .post)
-        guard backup.pin == arguments.value("pin") else {
-            throw Failure("the backup \(backup.id) has begun, but the managers cannot pin it. Upgrade them first")
-        }
         guard !arguments.flag("detach") else { return session.console.line(backup.id) }
         let progress = session.console.progress()
         defer { progress?.clear() }

@@ -67,15 +67,9 @@ enum Build: Command {
         var headers = headers
         headers["Content-Type"] = "application/x-tar"
         if let secrets = try secrets(arguments, besides: known) { headers["X-Martlet-Build-Secrets"] = secrets }
-        do {
-            let response = try await session.engine.open(
-                .post, path, query: try query(arguments, files), headers: headers, body: files.body)
-            return try await BuildOutput.print(response, to: session.console, isQuiet: arguments.flag("quiet"))
-        } catch let error as EngineError
-            where !files.contexts.isEmpty && error.plainMessage.cut(bytes: "locate specified Dockerfile").after != nil
-        {
-            throw Failure(error.plainMessage, hint: "Additional contexts need version 0.5.0 on the node that builds.")
-        }
+        let response = try await session.engine.open(
+            .post, path, query: try query(arguments, files), headers: headers, body: files.body)
+        return try await BuildOutput.print(response, to: session.console, isQuiet: arguments.flag("quiet"))
     }
 
     private static func query(_ arguments: Arguments, _ files: BuildFiles) throws -> [(String, String?)] {

@@ -36,7 +36,7 @@ enum Status: Command {
         guard case .table = session.format else {
             let all = JSONValue.object([
                 "Info": info.raw, "Nodes": .array(nodes.map(\.raw)), "Services": .array(services.map(\.raw)),
-                "Alerts": .array(alerts?.map(\.raw) ?? []),
+                "Alerts": .array(alerts.map(\.raw)),
             ])
             if case .template = session.format {
                 return try session.show([all])
@@ -47,11 +47,11 @@ enum Status: Command {
         let backups = nodes.isEmpty ? nil : try? await session.backups()
         session.console.write(
             text(
-                info.value, nodes.map(\.value), services.map(\.value), alerts?.map(\.value), routes: routes,
+                info.value, nodes.map(\.value), services.map(\.value), alerts.map(\.value), routes: routes,
                 backups: backups, placement: nodes.count > 1 ? await placementRows(session) : []))
     }
 
-    /// What `capacity` warns of, and the offer of automatic moves. Empty for a token that may not read them, and for earlier managers.
+    /// What `capacity` warns of, and the offer of automatic moves. Empty for a token that may not read them.
     private static func placementRows(_ session: Session) async -> [[String]] {
         guard
             let report = try? await session.engine.fetch(CapacityReport.self, Capacity.path, query: [("brief", "true")])
@@ -69,9 +69,8 @@ enum Status: Command {
         return rows
     }
 
-    /// - Parameter alerts: nil if the managers keep none.
     private static func text(
-        _ info: SystemInfo, _ nodes: [Node], _ services: [Service], _ alerts: [Alert]?, routes: RouteListing?,
+        _ info: SystemInfo, _ nodes: [Node], _ services: [Service], _ alerts: [Alert], routes: RouteListing?,
         backups: BackupListing?, placement: [[String]]
     ) -> String {
         let managers = nodes.filter { $0.managerStatus != nil }
@@ -105,9 +104,7 @@ enum Status: Command {
                 "\(Timestamp(seconds: $0.createdAt.seconds))"
             }
             rows.append(["backups", "last: \(last ?? "none"), next: \(backups.nextAt.map { "\($0)" } ?? "none")"])
-            if backups.settings?.hasWeeklyDrills == nil,
-                managers.allSatisfy({ $0.reaches(dispatchLevel: DispatchLevel.folders) })
-            {
+            if backups.settings?.hasWeeklyDrills == nil {
                 rows.append(["drills", BackupSettings.drillQuestion])
             }
         }
@@ -140,7 +137,7 @@ enum Status: Command {
         let reported = (own?.reportedProblems ?? []).joined(separator: "\n")
         let lines =
             warnings(info).filter { !reported.contains($0) }.map { "Warning: \($0)" }
-            + (alerts?.map(line) ?? warnings(withoutAlerts: nodes, services).map { "Warning: \($0)" })
+            + alerts.map(line)
         if !lines.isEmpty { text += "\n" + lines.map { Terminal.harmless($0) + "\n" }.joined() }
         return text
     }
@@ -148,14 +145,6 @@ enum Status: Command {
     private static func line(of alert: Alert) -> String {
         "\(alert.severity == .critical ? "Critical" : "Warning"): \(alert.text)"
             + (alert.silencedUntil.map { " (silenced until \($0))" } ?? "")
-    }
-
-    /// The alerts that follow from the lists of nodes and services, for managers of versions without alerts.
-    private static func warnings(withoutAlerts nodes: [Node], _ services: [Service]) -> [String] {
-        let names = nodes.namesByID
-        let problems =
-            nodes.filter { $0.status.state != .down }.flatMap(\.reportedProblems) + nodes.oldEntryWarnings.values
-        return services.flatMap { $0.portWarnings(nodes: names) }.sorted() + problems.sorted()
     }
 
     /// Warnings of this node, as Docker's command shows them.

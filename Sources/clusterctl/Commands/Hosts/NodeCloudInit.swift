@@ -19,8 +19,6 @@ enum NodeCloudInit: Command {
         ],
         examples: [.init("clusterctl node cloud-init > user-data", "Write user data for a machine with the OS image")])
 
-    /// The command level of the first release that accepts tokens that expire.
-    private static let tokenLevel = 13
     private static let longest: Duration = .seconds(366 * 86_400)
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
@@ -30,12 +28,6 @@ enum NodeCloudInit: Command {
             throw arguments.usage("--valid-for must be from 1s to 366d")
         }
         let invitation = try await session.engine.joinInvitation()
-        let managers = try await session.engine.nodes().filter { $0.managerStatus != nil }
-        if let old = managers.first(where: { $0.description.protocolVersion ?? 0 < tokenLevel }) {
-            throw Failure(
-                "the manager \(old.displayName) does not know tokens that expire",
-                hint: "Run 'clusterctl cluster upgrade' first.")
-        }
         // The managers judge the token by their own clocks.
         let end = try await session.engine.fetch(SystemInfo.self, ["info"]).systemTime + validity
         guard let token = JoinToken(invitation.token(role))?.expiring(at: end) else {

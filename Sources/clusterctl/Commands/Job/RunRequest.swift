@@ -33,8 +33,6 @@ struct RunRequest {
         var cause: any Error
         do {
             return try await post(key: sent, session)
-        } catch let error as EngineError where error.status == HTTPStatus.notImplemented.code {
-            return try await sendWithoutKey(session)
         } catch  where Self.leavesOutcomeOpen(error) {
             cause = error
         }
@@ -50,22 +48,13 @@ struct RunRequest {
                 cause = error
             }
         }
-        throw unknownOutcome(cause, hint: "Repeat the command with '--key \(sent)'. It then starts no second run.")
+        throw Failure(
+            "a run of \(job) may or may not have started: \((cause as? Failure)?.message ?? "\(cause)")",
+            hint: "Repeat the command with '--key \(sent)'. It then starts no second run.",
+            exitStatus: Failure.Exit.unreachable)
     }
 
-    /// For a cluster with managers of an earlier version, which know no keys.
-    private func sendWithoutKey(_ session: Session) async throws -> Begun {
-        guard key == nil else {
-            throw Failure("not all managers support --key yet", hint: "Upgrade clusterd on all managers first.")
-        }
-        do {
-            return try await post(key: nil, session)
-        } catch  where Self.leavesOutcomeOpen(error) {
-            throw unknownOutcome(error, hint: "Check 'clusterctl job history \(job)' before you try again.")
-        }
-    }
-
-    private func post(key: String?, _ session: Session) async throws -> Begun {
+    private func post(key: String, _ session: Session) async throws -> Begun {
         try await session.engine.fetch(
             Begun.self, ["cluster", "jobs", job, "runs"], method: .post,
             json: JobRunRequest(parameters: parameters, key: key))
@@ -76,11 +65,5 @@ struct RunRequest {
         if let failure = error as? Failure { return failure.isOutcomeUnknown }
         guard let error = error as? EngineError else { return false }
         return error.status >= 500 && [nil, .noLeader, .outOfSequence].contains(error.reason)
-    }
-
-    private func unknownOutcome(_ cause: any Error, hint: String) -> Failure {
-        let reason = (cause as? Failure)?.message ?? "\(cause)"
-        return Failure(
-            "a run of \(job) may or may not have started: \(reason)", hint: hint, exitStatus: Failure.Exit.unreachable)
     }
 }

@@ -35,17 +35,14 @@ enum ManagerUnlockKey: Command {
     /// sealed their files with it when their answer is lost.
     static func create(by state: ManagerAutolock.ClusterState, _ session: Session) async throws -> String {
         let offered = UnlockKey.random().text
-        var isStored = false
         do {
             try await session.engine.call(
                 .post, ["swarm", "update"],
                 query: [("version", "\(state.version.index)"), ("rotateManagerUnlockKey", "true")],
                 json: state.spec(isLocking: true), headers: [UnlockKey.field: offered])
-            isStored = true
-            // A leader of an earlier version chooses the key itself.
-            return try await load(session)
+            return offered
         } catch {
-            if isStored || (error as? EngineError)?.status ?? 500 >= 500 {
+            if (error as? EngineError)?.status ?? 500 >= 500 {
                 session.console.warn(
                     "Managers may already be locked with this new key:\n\n    \(offered)\n\n"
                         + "Keep it, and any previous key, until 'clusterctl manager unlock-key' succeeds.")

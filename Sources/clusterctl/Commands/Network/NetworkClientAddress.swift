@@ -24,9 +24,5 @@ enum NetworkClientAddress: Command {
         case let other?: throw arguments.usage("STATE must be on or off, not '\(other)'")
         }
         session.console.line(state.isOn ? "on" : "off")
-        guard let names = state.olderNodes else { return }
-        session.console.warn(
-            "Warning: clients still appear with a private address on or through these nodes: \(names.joined(separator: ", ")). "
-                + "Upgrade clusterd there.")
     }
 }

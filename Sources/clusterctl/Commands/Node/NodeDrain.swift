@@ -71,10 +71,8 @@ enum NodeDrain: Command {
     private static func showPlan(_ arguments: Arguments, in session: Session) async throws {
         var query: [(String, String?)] = [("stop-all", "\(arguments.flag("stop-all"))")]
         for name in arguments.positionals { query.append(("node", try await NodeInspect.load(name, session).value.id)) }
-        let outcome = try await Capacity.upgraded {
-            try await session.engine.fetch(
-                Fetched<CapacityReport.Outcome>.self, Capacity.path + ["drain"], query: query)
-        }
+        let outcome = try await session.engine.fetch(
+            Fetched<CapacityReport.Outcome>.self, Capacity.path + ["drain"], query: query)
         guard case .table = session.format else { return try session.show([outcome.raw]) }
         session.console.write(
             Terminal.harmlessLines("Drain of \(outcome.value.name):\n" + Capacity.text(of: outcome.value)))

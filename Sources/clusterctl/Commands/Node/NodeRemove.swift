@@ -91,7 +91,7 @@ enum NodeRemove: Command {
         return true
     }
 
-    /// None if the managers are of an earlier version, or the caller may not list volumes.
+    /// Empty if the caller may not list volumes.
     private static func boundVolumes(on name: String, _ session: Session) async -> [VolumeSummary] {
         guard let node = try? await NodeInspect.load(name, session).value else { return [] }
         let volumes = try? await session.engine.fetch(

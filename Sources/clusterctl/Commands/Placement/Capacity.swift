@@ -22,16 +22,9 @@ enum Capacity: Command {
     private static let listedNames = 12
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
-        let report = try await upgraded { try await session.engine.fetch(Fetched<CapacityReport>.self, path) }
+        let report = try await session.engine.fetch(Fetched<CapacityReport>.self, path)
         guard case .table = session.format else { return try session.show([report.raw]) }
         session.console.write(Terminal.harmlessLines(text(of: report.value)))
-    }
-
-    /// Explains the response of a leader that does not know the route.
-    static func upgraded<Value>(_ request: () async throws -> Value) async throws -> Value {
-        do { return try await request() } catch let error as EngineError where error.status == 404 {
-            throw Failure("the managers cannot compute this yet", hint: "Upgrade clusterd on all managers first.")
-        }
     }
 
     static func text(of report: CapacityReport) -> String {

@@ -35,10 +35,7 @@ enum Deploy: Command {
             var deployment = try await StackDeploy.deployment(
                 of: definition, files: ProjectFiles.Choice(arguments, session), arguments, session)
             deployment.buildsChanged = true
-            // Managers of an earlier version refuse the field.
-            if settings?.tracksVariables == true {
-                deployment.draft.checkout = try await checkout(of: definition.stack.projectDirectory)
-            }
+            deployment.draft.checkout = try await checkout(of: definition.stack.projectDirectory)
             if arguments.flag("plan") {
                 try await deployment.plan(in: session)
             } else {
@@ -49,7 +46,7 @@ enum Deploy: Command {
 
     /// Refuses a stack that has another source than these files and variables.
     ///
-    /// - Returns: its settings; nil if the managers keep none.
+    /// - Returns: its settings; nil if the caller may not read them.
     private static func checkTarget(_ arguments: Arguments, _ session: Session) async throws -> PushSettings? {
         if !ProjectStack.hasComposeFile, Files.exists(".git"), !arguments.flag("compose-file"),
             (try? StackFileArguments.defaultName(arguments)) == nil
@@ -60,17 +57,14 @@ enum Deploy: Command {
         }
         let name = try await StackFileArguments.name(arguments, session)
         try StackFileArguments.checkName(name)
-        var settings: PushSettings?
-        do { settings = try await session.engine.settings(of: name) } catch let error as EngineError
-            where error.isUnknownCall
-        {}
+        let settings = try await session.settingsIfPermitted(of: name)
         let explicit = "'clusterctl stack deploy \(name)' deploys these files and variables to it anyway."
         if let original = try await original(of: name, settings, arguments, session) {
             throw Failure(
                 "\(name) would get the variables and host names of \(original)",
                 hint: "'clusterctl staging create' makes a copy with its own. \(explicit)")
         }
-        if let release = try await session.engine.releasesIfKept(of: name)?.basis,
+        if let release = try await session.engine.releases(of: name).basis,
             release.source != nil || release.template != nil
         {
             throw Failure(

@@ -17,9 +17,9 @@ enum ProxyCA: Command {
         let read = { try await session.engine.fetch(ProxyDetail.self, ["cluster", "proxy"]).localRoot }
         if let root = try await read() { return session.console.write(root) }
         do { try await session.engine.call(.post, ["cluster", "proxy", "authority"]) } catch let error as EngineError
-            where error.isUnknownCall || error.status == 403
+            where error.status == 403
         {
-            // The managers are of an earlier version, or the caller may only read.
+            // Only administrators may create the certificate authority.
         }
         guard let root = try await read() else {
             throw Failure(

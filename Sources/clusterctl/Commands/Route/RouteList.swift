@@ -78,7 +78,6 @@ extension Session {
 
     /// Says where a service that was just deployed is reached, and what is in the way.
     func reportRoutes(of service: Service, isQuiet: Bool) async {
-        // Earlier managers have no routes.
         guard let listing = try? await routes(of: [service.id]).value, !listing.routes.isEmpty else { return }
         for route in listing.routes where !isQuiet && route.problem == nil && route.redirect == nil {
             let isOrdered = route.certificate.map { $0.expiresAt == nil && $0.problem == nil } ?? false

@@ -17,11 +17,10 @@ extension ServiceSpec {
         guard attachedNetworks.isEmpty, GroupLabels(labels) == nil, GroupLabels(containerLabels) == nil,
             former?.attachedNetworks.isEmpty != true, !arguments.flag("no-default-network"), !hasProtectedRoute
         else { return nil }
-        // Managers of earlier versions have no default network.
         var network = DefaultNetwork(isOn: false)
         do {
             network = try await session.engine.fetch(DefaultNetwork.self, NetworkDefault.path)
-        } catch let error as EngineError where error.isNotFound || error.status == 403 {}
+        } catch let error as EngineError where error.status == 403 {}
         if let former {
             let kept = former.attachedNetworks.filter { $0.target == network.id }
             if !kept.isEmpty { taskTemplate.networks = kept }

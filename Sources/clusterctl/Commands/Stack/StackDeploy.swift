@@ -61,7 +61,7 @@ enum StackDeploy: Command {
         deployment.buildsOnWorker = arguments.flag("bundle")
         if deployment.buildsOnWorker { deployment.logins = definition.logins }
         deployment.refreshesImages = arguments.value("resolve-image") == "always"
-        deployment.renewal = try await VolumeRenewal(arguments, session)
+        deployment.renewal = VolumeRenewal(arguments, session)
         return deployment
     }
 

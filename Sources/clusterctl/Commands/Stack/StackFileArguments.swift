@@ -102,10 +102,7 @@ enum StackFileArguments {
     static func definition(_ arguments: Arguments, _ session: Session) async throws -> StackDefinition {
         let name = try await name(arguments, session)
         try checkName(name)
-        var settings: PushSettings?
-        do { settings = try await session.engine.settings(of: name) } catch let error as EngineError
-            where error.isUnknownCall
-        {}
+        let settings = try await session.settingsIfPermitted(of: name)
         let variables = settings?.stack.variables ?? [:]
         var used: Set<String> = []
         // Others may have set them, and they take precedence over `.env`.
@@ -201,5 +198,14 @@ enum StackFileArguments {
         guard let path = getcwd(nil, 0) else { throw Failure("cannot determine the current directory") }
         defer { free(path) }
         return String(cString: path)
+    }
+}
+
+extension Session {
+    /// The settings of a stack; nil if the caller may not deploy it. Such a caller can still see plans.
+    func settingsIfPermitted(of stack: String) async throws -> PushSettings? {
+        do { return try await engine.settings(of: stack) } catch let error as EngineError where error.status == 403 {
+            return nil
+        }
     }
 }

@@ -12,10 +12,7 @@ enum StackList: Command {
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
         let services = try await session.engine.fetch([Service].self, ["services"])
-        var releases: [StackRelease] = []
-        do { releases = try await session.engine.fetch([StackRelease].self, ["cluster", "stacks"]) } catch let error
-            as EngineError where error.isUnknownCall
-        {}
+        let releases = try await session.engine.fetch([StackRelease].self, ["cluster", "stacks"])
         let listing = listing(services, releases)
         if arguments.flag("quiet") { session.console.write(listing.ids) } else { try session.show(listing) }
         session.console.warn(of: services.sleepObstacles)

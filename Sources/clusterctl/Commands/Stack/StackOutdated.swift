@@ -93,18 +93,14 @@ enum StackOutdated: Command {
         return problem.map { "versions unknown: \($0)" } ?? "up to date"
     }
 
-    /// Has the leader look now. A caller who may only read gets the last findings, and an earlier leader has none.
+    /// Has the leader check the registries now. A caller who may only read gets the last findings.
     private static func findings(of stack: String, _ session: Session) async throws -> ([NewerImages], isFresh: Bool) {
         let path = ["cluster", "stacks", stack, "images"]
-        for (method, path) in [(HTTPMethod.post, path + ["look"]), (.get, path)] {
-            do {
-                return (try await session.engine.fetch([NewerImages].self, path, method: method), method == .post)
-            } catch let error
-                as EngineError
-                where error.isUnknownCall
-            {}
+        do {
+            return (try await session.engine.fetch([NewerImages].self, path + ["look"], method: .post), true)
+        } catch let error as EngineError where error.status == 403 {
+            return (try await session.engine.fetch([NewerImages].self, path), false)
         }
-        return ([], false)
     }
 
     private static func digest(of spec: ServiceSpec, _ session: Session) async -> Result<String, any Error> {

@@ -20,7 +20,7 @@ enum StackPlan: Command {
         try await StackFileArguments.withDefinition(arguments, session) {
             var deployment = StackDeployment(try StackDeploy.release(of: $0, arguments), files: $1, arguments)
             deployment.buildsOnWorker = arguments.flag("bundle")
-            deployment.renewal = try await VolumeRenewal(arguments, session)
+            deployment.renewal = VolumeRenewal(arguments, session)
             try await deployment.plan(in: session)
         }
     }

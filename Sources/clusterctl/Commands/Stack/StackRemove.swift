@@ -44,14 +44,9 @@ enum StackRemove: Command {
             let dependents = StackDependents(of: stack, in: try await StackState.load(session.engine))
             try dependents.requireNoClients()
             if let hazard = dependents.hazard { session.console.line(Hazards.mark + Terminal.harmless(hazard)) }
-            var settings: PushSettings?
-            do { settings = try await session.engine.settings(of: stack) } catch let error as EngineError
-                where error.isUnknownCall
-            {}
-            // Managers of version 0.5.0 remove the variables with the stack.
+            let settings = try await session.settingsIfPermitted(of: stack)
             let losesPasswords =
-                settings?.stack.variables.values.contains(where: \.isSecret) == true
-                && (arguments.flag("variables") || settings?.tracksVariables == nil && !arguments.flag("volumes"))
+                arguments.flag("variables") && settings?.stack.variables.values.contains(where: \.isSecret) == true
             if losesPasswords {
                 session.console.warn(of: [
                     "the secret variables of \(stack) are removed, and data that stays may need them. 'clusterctl stack env get \(stack) NAME' prints one"
@@ -83,12 +78,12 @@ enum StackRemove: Command {
         }
     }
 
-    /// The number of the stack's keys in the key-value store. Managers of earlier versions know of none.
+    /// The number of the stack's keys in the key-value store; 0 if the caller may not remove them.
     private static func countKeys(of stack: String, _ session: Session) async throws -> Int {
         do {
             let path = ["cluster", "stacks", stack, "keys"]
             return try await session.engine.fetch([String: Int].self, path)["Keys"] ?? 0
-        } catch let error as EngineError where error.isUnknownCall { return 0 }
+        } catch let error as EngineError where error.status == 403 { return 0 }
     }
 
     /// Removes the keys with `--volumes`, and says what became of them.
@@ -136,8 +131,8 @@ enum StackRemove: Command {
             session.console.warn(of: [
                 "the logs on \(later.joined(separator: ", ")) are removed when these nodes are reachable again"
             ])
-        } catch let error as EngineError where error.isUnknownCall {
-            // Earlier versions keep no logs.
+        } catch let error as EngineError where error.status == 403 {
+            // The logs stay if the caller may not delete them.
         }
     }
 
@@ -194,7 +189,9 @@ enum StackRemove: Command {
             if !others.isBlank, settings.isolatedFrom == nil, settings.keptForVolumes == nil {
                 session.console.line("settings of \(stack) removed")
             }
-        } catch let error as EngineError where error.isUnknownCall {}
+        } catch let error as EngineError where error.isNotFound || error.status == 403 {
+            // The stack has no releases and no settings, or the caller may remove only some of its objects.
+        }
         let state = try await StackState.load(session.engine)
         let services = state.services(of: stack)
         let networks = state.networks.filter { $0.labels[Stack.nameLabel] == stack }

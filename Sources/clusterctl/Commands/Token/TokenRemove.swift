@@ -18,7 +18,7 @@ enum TokenRemove: Command {
 }
 
 extension Session {
-    /// What the removal of a token does to the stacks that are deployed automatically in its name. Earlier managers do not say.
+    /// What the removal of a token does to the stacks that are deployed automatically in its name.
     func automations(ofToken name: String) async -> [String] {
         (try? await engine.fetch([String].self, ["cluster", "automations"], query: [("token", name)])) ?? []
     }

@@ -11,16 +11,9 @@ struct VolumeRemoval {
     private(set) var kept: [(volume: VolumeSummary, reason: String)] = []
 
     /// Lists the volumes of all nodes.
-    ///
-    /// - Throws: `Failure` if the leader does not say which of them are needed.
     static func list(in session: Session) async throws -> [VolumeSummary] {
-        let volumes = try await session.engine.fetch([VolumeSummary].self, ["cluster", "volumes"])
-        guard volumes.allSatisfy({ $0.usage != nil }) else {
-            throw Failure(
-                "nothing was removed, because the leader is too old to say which volumes are needed",
-                hint: "Upgrade clusterd on all managers.")
-        }
-        return volumes.sorted { ($0.name, $0.node) < ($1.name, $1.node) }
+        try await session.engine.fetch([VolumeSummary].self, ["cluster", "volumes"])
+            .sorted { ($0.name, $0.node) < ($1.name, $1.node) }
     }
 
     /// The volumes that no service needs.

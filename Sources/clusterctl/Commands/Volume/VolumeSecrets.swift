@@ -19,9 +19,9 @@ enum VolumeSecrets {
     static func replace(_ former: [StoredFile], by name: String, in session: Session) async throws {
         let list: JSONValue
         do { list = try await session.engine.fetch(JSONValue.self, ["volumes"]) } catch let error as EngineError
-            where [403, 404, 501].contains(error.status)
+            where error.status == 403
         {
-            // The caller may see no volumes, or the daemon is too old for them.
+            // The caller may not list volumes.
             return
         }
         for volume in list["Volumes"]?.array ?? [] {

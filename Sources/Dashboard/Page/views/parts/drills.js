@@ -10,7 +10,6 @@ import { table } from '../../ui/table.js';
 export function drills(isWeekly) {
   /** @type {Query<Api.Drill[]>} */
   const { value } = query('/cluster/drills', { on: ['volume', 'service'] });
-  // Managers of earlier versions have no drills.
   if (!value) return undefined;
   const all = value.filter(({ KeptAs, Result }) => !KeptAs && Result !== 'cancelled');
   const last = new Map(all.filter(({ Result }) => Result).map((drill) => [drill.Stack, drill]));

@@ -82,7 +82,6 @@ export function newerImages(stack, mayChange) {
     Object.assign(look, { isBusy: false, hasEnded: true, problem });
     markChanged('action');
   };
-  // Managers of earlier versions do not look.
   if (!all) return undefined;
   const rows = servicesOf(stack).flatMap((service) => all.filter(({ ID }) => ID === service.ID).map((row) =>
     h('li', { key: row.ID }, link(href('services', service.Spec.Name), service.Spec.Name),

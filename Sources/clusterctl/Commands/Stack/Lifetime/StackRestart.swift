@@ -28,7 +28,7 @@ enum StackRestart: Command {
             }
             arguments.positionals += names
         }
-        let renewal = try await VolumeRenewal(arguments, session)
+        let renewal = VolumeRenewal(arguments, session)
         let ids = try await StackServiceEdit.run(arguments, session, verb: "restarted") { spec in
             guard names.contains(spec.name ?? "") else { return }
             spec.taskTemplate.forceUpdate = (spec.taskTemplate.forceUpdate ?? 0) &+ 1

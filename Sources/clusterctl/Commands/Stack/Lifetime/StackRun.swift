@@ -41,9 +41,6 @@ enum StackRun: Command {
     private static let interval: Duration = .milliseconds(30)
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
-        let stack = arguments.positionals[0]
-        // Fails if the leader is too old to hold a task.
-        _ = try await session.engine.releases(of: stack)
         let hasTerminal = session.input.isTerminal && session.console.width != nil && !arguments.flag("no-tty")
         var spec = try await service(arguments, session).forOneTimeCommand(
             suffix: String(Identifier.random().prefix(6)))

@@ -32,7 +32,7 @@ enum StackStart: Command {
 extension Arguments {
     /// Asks only if a rollback of the stack has failed while it replaced data.
     func confirmAfterPartialRestore(of stack: String, _ question: String, in session: Session) async throws {
-        guard let rollback = try await session.engine.releasesIfKept(of: stack)?.unfinishedDataRollback else { return }
+        guard let rollback = try await session.engine.releases(of: stack).unfinishedDataRollback else { return }
         session.console.warn(of: [
             "release \(rollback.number) may have restored only a part of the data. '\(rollback.dataRollbackCommand)' repeats it"
         ])

@@ -28,13 +28,10 @@ enum StackUpgradeCommand: Command {
     }
 
     private static func upgrade(_ stack: String, _ arguments: Arguments, _ session: Session) async throws {
-        if try await session.engine.releasesIfKept(of: stack) != nil {
-            if !arguments.flag("plan") { try await session.awaitReleases(of: stack, arguments) }
-            await session.warnIfHalfDeployed(stack)
-        }
-        guard let upgrade = try await planIfKnown(of: stack, session) else {
-            _ = try await StackServiceNames.load(stack, session)
-            throw Failure("the managers cannot upgrade \(stack)", hint: "Upgrade all managers first.")
+        if !arguments.flag("plan") { try await session.awaitReleases(of: stack, arguments) }
+        await session.warnIfHalfDeployed(stack)
+        guard let upgrade = try await checkRegistries(for: stack, session) else {
+            throw StackServiceNames.missing(stack)
         }
         guard !upgrade.builds.isEmpty else {
             guard upgrade.problems.isEmpty else {
@@ -77,15 +74,15 @@ enum StackUpgradeCommand: Command {
         session.console.warn(of: stack.omissionWarnings)
     }
 
-    /// Has the leader ask the registries, and warns of those that have not answered. Nil if it is of an earlier version.
-    static func planIfKnown(of stack: String, _ session: Session) async throws -> StackUpgrade? {
+    /// Has the leader ask the registries, and warns of those that have not answered. Nil if the stack has no services.
+    static func checkRegistries(for stack: String, _ session: Session) async throws -> StackUpgrade? {
         do {
             let upgrade = try await session.showing("checking the registries") {
                 try await plan(of: stack, query: [], session)
             }
             session.console.warn(of: Set(upgrade.problems).sorted())
             return upgrade
-        } catch let error as EngineError where error.isUnknownCall && error.status != 403 { return nil }
+        } catch let error as EngineError where error.isNotFound { return nil }
     }
 
     static func plan(of stack: String, query: [(String, String?)], _ session: Session) async throws
