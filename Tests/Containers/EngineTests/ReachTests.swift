@@ -105,6 +105,7 @@ import Testing
                 ("/containers/{id}/archive", "PUT /containers/agent/archive?path=/host", ""),
                 ("/containers/{id}/files", "GET /containers/agent/files?path=/host", ""),
                 ("/containers/{id}/forward/{port}", "POST /containers/agent/forward/80", ""),
+                ("/containers/{id}/top", "POST /containers/agent/top?ps_args=axeww", ""),
                 ("/containers/{id}/trial", "POST /containers/agent/trial?host=127.0.0.1", ""),
                 ("/containers/{id}/rename", "POST /containers/agent/rename?name=other", ""),
                 ("/containers/{id}/update", "POST /containers/plain/update", #"{"CpuRealtimeRuntime":1000}"#),
@@ -118,6 +119,10 @@ import Testing
             #expect(Set(reaching.map(\.pattern)) == Set(refused.map(\.pattern)))
             #expect(await site.status("POST /containers/plain/exec", #"{"Cmd":["true"]}"#) == .created)
             #expect(await site.status("HEAD /containers/plain/archive?path=/data") == .ok)
+            #expect(await site.status("POST /containers/plain/top?ps_args=axeww") == .ok)
+            #expect(await site.status("POST /containers/plain/top?ps_args=--no-such-option") == .badRequest)
+            #expect(
+                await site.status("GET /containers/plain/top?ps_args=--no-such-option") == .ok, "GET ignores options")
             #expect(await site.status("POST /containers/plain/update", #"{"CpuShares":512}"#) == .ok)
             #expect(await site.status("POST /volumes/create", #"{"Name":"other"}"#) == .created)
             #expect(

@@ -21,7 +21,14 @@ extension ContainerRoutes {
         routes.container.post("/containers/{id}/wait", .write(.container, .byLabels, reach: .never)) {
             try await wait($0)
         }
-        routes.container.get("/containers/{id}/top", .read(.container, .byLabels)) { try await top($0) }
+        routes.container.get("/containers/{id}/top", .read(.container, .byLabels)) { request in
+            try .json(try await engine.processes(try await find(request).id, arguments: "-ef"))
+        }
+        // The options of ps can show the environment. The gate sends a GET with options here if its caller may use `exec`.
+        routes.container.post("/containers/{id}/top", .write(.container, .byLabels, reach: .possible)) { request in
+            try .json(
+                try await engine.processes(try await enter(request).id, arguments: request.query["ps_args"] ?? "-ef"))
+        }
         routes.container.get("/containers/{id}/logs", .read(.container, .byLabels)) { try await logs($0) }
     }
 
@@ -124,11 +131,6 @@ extension ContainerRoutes {
         return HTTPResponse(
             headers: ["Content-Type": "application/json"],
             body: .stream { writer in try await writer.write(json: EngineExit(statusCode: await end(engine))) })
-    }
-
-    private func top(_ request: HTTPRequest) async throws -> HTTPResponse {
-        let arguments = request.query["ps_args"].flatMap { $0.isEmpty ? nil : $0 } ?? "-ef"
-        return try .json(try await engine.processes(try await find(request).id, arguments: arguments))
     }
 }
 

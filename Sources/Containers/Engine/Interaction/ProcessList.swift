@@ -1,6 +1,6 @@
 import Platform
 
-/// The processes of a container as `GET /containers/{id}/top` shows them: a table by the host's ps(1), with the container's lines.
+/// The processes of a container as `/containers/{id}/top` shows them: a table by ps(1).
 public struct ProcessList: Codable, Sendable, Equatable {
     public var titles: [String]
     public var processes: [[String]]
@@ -10,47 +10,63 @@ public struct ProcessList: Codable, Sendable, Equatable {
         case processes = "Processes"
     }
 
-    /// Picks the lines of these processes out of what ps has written; also those of their threads, which have `-` for a number.
-    init(_ table: String, of processes: Set<Int32>) throws(EngineError) {
-        let lines = table.split(byte: "\n")
-        titles = lines.first.map(Self.fields) ?? []
-        guard let place = titles.firstIndex(of: "PID") else {
+    private enum Limits {
+        /// procps 4 fails if `-q` names more.
+        static let processesPerCall: Int = 255
+        static let outputBytes: Int = 16 << 20
+        static let timeout: Duration = .seconds(30)
+    }
+
+    /// Parses the output of ps.
+    init(_ table: String) throws(EngineError) {
+        let lines = table.split(byte: "\n").map { $0.split { $0 == " " || $0 == "\t" }.map(String.init) }
+        guard let titles = lines.first, let column = titles.firstIndex(of: "PID") else {
             throw EngineError(.invalid, "Couldn't find PID field in ps output")
         }
-        self.processes = []
-        var isWanted = false
-        for line in lines.dropFirst() {
-            let fields = Self.fields(line)
-            guard fields.count > place else { continue }
-            if fields[place] != "-" { isWanted = Int32(fields[place]).map(processes.contains) ?? false }
-            // The last column may have spaces.
-            let last = titles.count - 1
-            if isWanted { self.processes.append(fields.prefix(last) + [fields.dropFirst(last).joined(separator: " ")]) }
+        // The last column may have spaces.
+        let last = titles.count - 1
+        self.titles = titles
+        processes = lines.dropFirst().filter { $0.count > column }.map {
+            $0.prefix(last) + [$0.dropFirst(last).joined(separator: " ")]
         }
     }
 
-    private static func fields(_ line: Substring) -> [String] {
-        line.split { $0 == " " || $0 == "\t" }.map(String.init)
+    /// Runs the host's ps for these processes. Nil if all of them have exited.
+    ///
+    /// `-q` selects them: ps then ignores `-e` and `ax`, and refuses all other selections. Filtering its output would not be safe,
+    /// because `options` decide which number is in the column `PID`.
+    static func read(_ pids: [Int32], options: [String], loop: EventLoop) async throws -> ProcessList? {
+        let program = try Program("ps", package: "procps").require()
+        var table = ""
+        for start in stride(from: 0, to: pids.count, by: Limits.processesPerCall) {
+            let selection = pids[start...].prefix(Limits.processesPerCall).map(String.init).joined(separator: ",")
+            let output = try await ChildProcess.run(
+                .init(program, ["-q", selection] + options), timeout: Limits.timeout,
+                outputLimit: max(Limits.outputBytes - table.utf8.count, 1), loop: loop)
+            // None of these processes exists any more.
+            if output.status == .exited(1), output.stderrText.isEmpty { continue }
+            guard output.status == .exited(0) else {
+                throw EngineError(.invalid, "ps: \(output.stderrText.trimmed.prefix(500))")
+            }
+            table += table.isEmpty ? output.stdoutText[...] : output.stdoutText.cut(byte: "\n").after ?? ""
+        }
+        return table.isEmpty ? nil : try ProcessList(table)
     }
 }
 
 extension ContainerEngine {
-    private static let longestTable = 16 << 20
-
-    /// - Parameter arguments: of ps(1), between spaces.
+    /// Lists the processes of a running container.
+    ///
+    /// - Parameter arguments: the options of ps(1), separated by spaces. They can show the environment, and so secrets.
     public func processes(_ id: String, arguments: String) async throws -> ProcessList {
         guard try record(id).isAlive else { throw EngineError(.conflict, "Container \(id) is not running") }
-        let arguments = arguments.split(byte: " ").map(String.init)
         let runtime = runtimes.maker(of: id)
         guard runtime.sharesKernel else { return try await runtime.sandboxProcesses(id) }
-        let pids = Set(try await runtime.processes(id))
-        let program = try Program("ps", package: "procps").require()
-        let output = try await ChildProcess.run(
-            .init(program, arguments), timeout: .seconds(30), outputLimit: Self.longestTable, loop: loop)
-        guard output.status == .exited(0) else {
-            throw EngineError(.invalid, "ps: \(output.stderrText.trimmed.prefix(500))")
+        let options = arguments.split(byte: " ").map(String.init)
+        guard let list = try await ProcessList.read(runtime.processes(id).sorted(), options: options, loop: loop) else {
+            throw EngineError(.conflict, "ps found no process of container \(id)")
         }
         tell("top", id)
-        return try ProcessList(output.stdoutText, of: pids)
+        return list
     }
 }

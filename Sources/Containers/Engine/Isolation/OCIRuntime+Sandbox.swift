@@ -34,7 +34,7 @@ extension OCIRuntime {
     /// The processes in a sandbox, which the host's ps(1) does not see.
     func sandboxProcesses(_ id: String) async throws -> ProcessList {
         let table = try await run(["ps", id])
-        return try ProcessList(String(decoding: table, as: UTF8.self), of: Set(await processes(id)))
+        return try ProcessList(String(decoding: table, as: UTF8.self))
     }
 
     /// Kills a process by its number inside the sandbox.

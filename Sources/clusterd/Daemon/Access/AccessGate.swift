@@ -32,6 +32,7 @@ struct AccessGate: Sendable {
             throw HTTPError(
                 .serviceUnavailable, "this node is no longer a manager, or is stopping. Use another manager")
         }
+        if Self.isTopWithOptions(request, by: caller, to: route) { return try await respondToTop(request) }
         // The manager that forwards a call has recorded it.
         guard let audit, route.rights.audit != .nothing, !caller.isManager else {
             return try await answer(try caller.admit(request, to: route.rights), of: caller, by: route)
