@@ -114,6 +114,7 @@ extension Story {
         Story("service-volumes", seconds: 30, needs: "docker"),
         Story("setting-rights", seconds: 30, needs: "restic", "openssl"),
         Story("single-replica", seconds: 25, needs: "haproxy", "python3"),
+        Story("silent-power-cut", seconds: 3, needs: "python3"),
         Story("sites", seconds: 60, needs: "wg", "wireguard-go", "nft", "tcpdump", "rsync", "python3"),
         Story("stack-compose", seconds: 45, needs: "docker", "curl"),
         Story("stack-failures", seconds: 30),
