@@ -77,7 +77,9 @@ extension ContainerEngine {
             } catch { throw EngineError(.invalid, (error as? EngineError)?.message ?? "\(error)") }
         }
         if options.hasInit == true, ContainerSurroundings.initProgram == nil {
-            throw EngineError(.unsupported, "--init needs an init program. Run 'apt-get install tini' on this node")
+            throw EngineError(
+                .unsupported,
+                "--init needs an init program. Install tini-static (tini on Debian 12 and 13) on this node")
         }
 
         return result

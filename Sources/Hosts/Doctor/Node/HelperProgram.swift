@@ -12,7 +12,8 @@ struct HelperProgram: Sendable {
 
     static let all = [
         HelperProgram(name: "conmon", package: "conmon", oldest: [2, 0, 31], neededFor: "containers"),
-        HelperProgram(name: "tini-static", package: "tini", neededFor: "containers with --init"),
+        HelperProgram(
+            name: "tini-static", package: "tini-static (tini on Debian 12 and 13)", neededFor: "containers with --init"),
         HelperProgram(name: "haproxy", package: "haproxy", versionFlag: "-v", oldest: [2, 6], neededFor: "routes"),
         HelperProgram(name: "rsync", package: "rsync", oldest: [3, 2, 4], neededFor: "moves of volumes"),
         HelperProgram(name: "btrfs", package: "btrfs-progs", neededFor: "snapshots and copies of volumes"),
