@@ -10,21 +10,24 @@ REPOSITORY ?= .repository
 SOURCES := Package.swift Plugins Sources Tests
 # The compiler spends an eighth of its time in malloc. These settings give it huge pages and larger caches.
 export COMPILER_TUNABLES := glibc.malloc.hugetlb=1:glibc.malloc.tcache_count=4000:glibc.malloc.top_pad=67108864
-COMPILE := GLIBC_TUNABLES=$(COMPILER_TUNABLES) $(SWIFT) build
+# Swift 6.4 defaults to swiftbuild, which fails with the flags of QUICK, and has other paths and a runner for each test target.
+# Scripts read this line through Tests/swift-build.
+BUILD_SYSTEM := native
+COMPILE := GLIBC_TUNABLES=$(COMPILER_TUNABLES) $(SWIFT) build --build-system $(BUILD_SYSTEM)
 # clusterd and clusterctl, side by side.
 PROGRAMS := MARTLET_BUILD=programs $(COMPILE)
 # Debug information would be stripped by the package, and takes time.
 RELEASE := -c release --static-swift-stdlib -Xswiftc -gnone
 # A complete build for the tests or the demo: whole modules at once, without debug information. Each has its own folder, so that
-# `make build`, `make check` and `swift test` keep their incremental build in .build.
+# `make build` and `make check` keep their incremental build in .build.
 QUICK := $(addprefix -Xswiftc ,-gnone -wmo -disable-batch-mode -num-threads 2 -no-emit-module-separately-wmo -use-ld=lld)
 # The discovery of tests needs an index, but not that of the system's modules.
 TEST_FLAGS := --scratch-path .build-test $(QUICK) -Xswiftc -index-ignore-system-modules
 # The compiler's checks of its own output, and its search for unchanged objects, take a tenth of the time.
 TEST_FLAGS += $(foreach flag,-disable-llvm-verify -sil-verify-none -disable-incremental-llvm-codegen,-Xswiftc -Xfrontend -Xswiftc $(flag))
-# The build of `make run` and `make demo` prints only progress and errors. No flag turns off the remark that is filtered out here.
+# The build of `make run` and `make demo` prints only progress and errors. No flag turns off the two notes that are filtered out here.
 DEMO_BUILD := MARTLET_WARNINGS= $(PROGRAMS) --scratch-path .build-demo $(QUICK) --disable-index-store -Xswiftc -suppress-warnings 2>&1 | \
-	sed -u '/remark: .*Incremental compilation has been disabled/d'
+	sed -u '/remark: .*Incremental compilation has been disabled/d; /warning: .*--build-system.* deprecated/d'
 
 .PHONY: help build release install package dist repository image run stop test check test-long test-long-status simulate simulate-state simulate-cluster lint format docs bench bench-events bench-hosts bench-sites bench-idle bench-sleep bench-logs bench-images bench-kv bench-names bench-proxy bench-volumes bench-deploy bench-dashboard bench-provision bench-isolation bench-catalog bench-scale bench-placement bench-sizes demo demo-down clean deps
 
