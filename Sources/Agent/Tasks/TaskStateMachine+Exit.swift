@@ -5,10 +5,24 @@ import Platform
 
 /// What the exit of the container means for the task.
 extension TaskStateMachine {
-    /// Handles the end of the container. Its meaning depends on what was wanted.
+    /// Handles the report that the container has exited.
+    mutating func exited(_ exit: ContainerExit, at now: Timestamp) -> [Action] {
+        if activity == .working(.start) {
+            container = .exitedDuringStart(exit)
+            return []
+        }
+        // Neither a stop nor the pause before its next attempt has a purpose any more.
+        if activity == .working(.stop) || activity == .resting && isRunning { activity = .idle }
+        if let run = container.liveRun { container = .exited(run) }
+        return ended(exit, at: now)
+    }
+
+    /// Sets the final status for an exit. Its meaning depends on the desired state.
     mutating func ended(_ exit: ContainerExit, at now: Timestamp) -> [Action] {
+        let postStart = container.run?.postStart ?? .done
         // A job's task may finish its work within the grace period. It would be run again if it counted as shut down.
-        let isWorkDone = task.jobIteration != nil && exit.code == 0 && exit.error == nil && !isUnhealthy && !isPriming
+        let isWorkDone =
+            task.jobIteration != nil && exit.code == 0 && exit.error == nil && !isUnhealthy && postStart == .done
         if !isWanted, !isWorkDone { return become(.shutdown, "shutdown", exit: exit, at: now) }
         if isUnhealthy {
             let code = exit.code == 0 ? "" : "non-zero exit (\(exit.code)): "
@@ -16,14 +30,14 @@ extension TaskStateMachine {
             return become(.failed, "started", error: error, exit: exit, at: now)
         }
         // Its work may not be done, whatever its exit code says. The reason keeps it from counting as a failure.
-        if endsWithHost, primingFailure == nil {
+        if endsWithHost, postStart.failure == nil {
             return become(
                 .failed, "stopped with its host", error: "task: \(LostContainer.byShutdown)", reason: .lost, exit: exit,
                 at: now)
         }
-        if isPriming, exit.code == 0 || primingFailure != nil {
+        if postStart == .running && exit.code == 0 || postStart.failure != nil {
             let work = task.data?.load == nil ? "the commands of post_start were done" : "its dump was loaded"
-            let error = primingFailure ?? "ended before \(work)"
+            let error = postStart.failure ?? "ended before \(work)"
             return become(.failed, "started", error: "task: \(error)", exit: exit, at: now)
         }
         let isLost = exit.isLost ?? exit.error.map(ReleasedSentences.isLostContainer) ?? false

@@ -5,13 +5,18 @@ import Platform
 
 /// Chooses the next piece of work, and handles its failure.
 extension TaskStateMachine {
-    /// The next step, if nothing is under way.
+    /// Begins the next step, if the machine is idle.
     mutating func step(at now: Timestamp) -> [Action] {
-        guard underWay == nil, !isResting else { return [] }
-        if isRunning {
-            let isDue = (isUnhealthy || endsWithHost) && !isDraining
-            return isWanted && primingFailure == nil && !isDue ? [] : begin(.stop)
+        guard activity == .idle else { return [] }
+        switch container {
+        case .running(let run):
+            return !isWanted || run.postStart.failure != nil || run.isUnhealthy || endsWithHost ? begin(.stop) : []
+        case .draining: return isWanted ? [] : begin(.stop)
+        case .notStarted, .exitedDuringStart, .exited: return stepWithoutProcess(at: now)
         }
+    }
+
+    private mutating func stepWithoutProcess(at now: Timestamp) -> [Action] {
         if !isAssigned { return begin(.remove) }
         // Its members stay in the sandbox until the managers answer, and a restart has to find them there.
         let keepsSandbox = isWanted && task.neededMembers != nil
@@ -58,7 +63,7 @@ extension TaskStateMachine {
     }
 
     private mutating func begin(_ work: Work) -> [Action] {
-        underWay = work
+        activity = .working(work)
         switch work {
         case .prepare: return [.prepare]
         case .start: return [.start]
@@ -68,9 +73,14 @@ extension TaskStateMachine {
         }
     }
 
+    /// Ends the work in progress. A pause goes on.
+    mutating func finishWork() {
+        if case .working = activity { activity = .idle }
+    }
+
     mutating func workFailed(_ reason: String, at now: Timestamp) -> [Action] {
-        let work = underWay
-        underWay = nil
+        guard case .working(let work) = activity else { return [] }
+        activity = .idle
         switch work {
         case .prepare:
             // It was given up.
@@ -78,12 +88,11 @@ extension TaskStateMachine {
             return become(.rejected, "preparing", error: reason, at: now)
         case .start: return become(.failed, "starting", error: reason, at: now)
         case .stop:
-            isResting = true
+            activity = .resting
             return become(status.state, status.message ?? "", error: reason, at: now) + [.rest]
         case .release, .remove:
-            isResting = true
+            activity = .resting
             return [.rest]
-        case nil: return []
         }
     }
 }

@@ -5,45 +5,27 @@ import Platform
 
 /// The life of one task on its node: events in, actions out. Nothing here touches a container.
 ///
-/// Level-triggered: after every event the next step follows from what is wanted (the assignment), what is (the state and
-/// the container) and what is under way, at most one thing at a time. The reported state never goes back, except
-/// where the node restarts a task without a manager. Only its own extensions change its properties.
+/// Level-triggered: after every event, the next step follows from the assignment, the container's state and the current activity.
+/// The reported state never goes back, except where the node restarts a task without a manager. Only its own extensions change
+/// its properties.
 struct TaskStateMachine: Sendable, Equatable {
-    /// Work that was begun and has not been answered.
-    enum Work: String, Sendable, Equatable { case prepare, start, stop, release, remove }
-
     private(set) var task: ClusterTask
-    var status: TaskStatus
-    private(set) var isAssigned = true
+    /// False once the managers no longer know the task.
+    private(set) var isAssigned: Bool = true
     private(set) var supply: Supply
-    var underWay: Work?
-    /// The container's first process runs.
-    var isRunning = false
-    /// As it was last heard of, which may be before the start is answered.
-    var health = ContainerHealth.Status.starting
+    /// Whether the host is shutting down, so that the task stops and does not start again.
+    private(set) var endsWithHost: Bool = false
+
+    /// What is reported to the managers.
+    var status: TaskStatus
+    var container: ContainerState = .notStarted
+    var activity: Activity = .idle
+    /// True from the beginning of the preparation until the release has succeeded.
+    var holdsSandbox: Bool = false
+    /// The last health report. It may arrive before the result of the start.
+    var health: ContainerHealth.Status = .starting
     /// The output of the last health check, if that failed.
     var failedCheck: String?
-    /// Its checks have failed, so that it has to go, whatever is wanted.
-    var isUnhealthy = false
-    /// Whether it runs, for the managers, only once its health check passes or the ports of its routes are open.
-    var isChecked = false
-    /// Whether its readiness check passes. It matters only until the task runs.
-    var passesReadiness = false
-    var readinessReports = ReportThrottle()
-    /// Commands that follow the start are not done.
-    var isPriming = false
-    /// One of them has failed, so that the container has to go.
-    var primingFailure: String?
-    /// Whether the node stops it because the host shuts down.
-    private(set) var endsWithHost = false
-    /// Requests may still be on their way to it.
-    var isDraining = false
-    /// A sandbox may be held.
-    var holdsSandbox = false
-    /// Stopping or giving back has failed, and is not tried again yet.
-    var isResting = false
-    /// An end that was seen while a start was still to be answered.
-    private var pendingExit: ContainerExit?
     var restarts = OwnRestarts()
     private var killReports = ReportThrottle()
     let containerID: String
@@ -67,7 +49,7 @@ struct TaskStateMachine: Sendable, Equatable {
         self.containerID = containerID
         self.status = status
         holdsSandbox = !status.state.isTerminal && status.state >= .preparing
-        isRunning = container?.isAlive == true
+        if container?.isAlive == true { self.container = .running(Run()) }
         restarts.hasRun = isRunning
         // A container has its record before its files, so one that has never started is created again. The engine has marked it as
         // exited if its files were too few to mount them.
@@ -93,30 +75,17 @@ struct TaskStateMachine: Sendable, Equatable {
         case .unassign:
             isAssigned = false
         case .progress(let words):
-            if underWay == .prepare, status.state == .preparing { actions += become(.preparing, words, at: now) }
+            if activity == .working(.prepare), status.state == .preparing {
+                actions += become(.preparing, words, at: now)
+            }
         case .prepared:
-            underWay = nil
+            finishWork()
             if status.state < .ready { actions += become(.ready, "prepared", at: now) }
         case .started(let pid, let isChecked, let exposedPorts):
-            underWay = nil
-            restarts.hasRun = true
+            finishWork()
             note(exposedPorts)
-            if let exit = pendingExit {
-                pendingExit = nil
-                // The managers take `running` as the sign that the dump is loaded.
-                if task.data?.load == nil { actions += become(.running, "started", pid: pid, at: now) }
-                actions += ended(exit, at: now)
-            } else {
-                isRunning = true
-                self.isChecked = isChecked || awaitsPorts
-                isPriming = hasHooks
-                actions += nowStarted(pid, at: now) + followHealth(at: now) + checks
-                if !isChecked, awaitsPorts { actions.append(.awaitPorts) }
-            }
-        case .primed(let failure):
-            guard isPriming else { break }
-            if let failure { primingFailure = failure } else { isPriming = false }
-            if failure == nil, isRunning { actions += nowStarted(nil, at: now) + followHealth(at: now) }
+            actions += started(pid: pid, hasHealthCheck: isChecked, at: now)
+        case .primed(let failure): actions += note(postStartFailure: failure, at: now)
         case .health(let health, let failedCheck):
             self.health = health
             if !isUnhealthy { self.failedCheck = failedCheck }
@@ -142,25 +111,16 @@ struct TaskStateMachine: Sendable, Equatable {
             status.note(kills)
             actions.append(.report)
         case .drained:
-            isDraining = false
+            if case .draining(let run) = container { container = .running(run) }
         case .failed(let reason):
             actions += workFailed(reason, at: now)
-        case .exited(let exit):
-            if underWay == .start {
-                pendingExit = exit
-            } else {
-                if underWay == .stop { underWay = nil }
-                // What could not be stopped has ended.
-                if isRunning { isResting = false }
-                isRunning = false
-                actions += ended(exit, at: now)
-            }
+        case .exited(let exit): actions += exited(exit, at: now)
         case .done:
-            if underWay == .release { holdsSandbox = false }
-            if underWay == .remove, !isAssigned { return [.forget] }
-            underWay = nil
+            if activity == .working(.release) { holdsSandbox = false }
+            if activity == .working(.remove), !isAssigned { return [.forget] }
+            finishWork()
         case .rested:
-            isResting = false
+            if activity == .resting { activity = .idle }
         case .supplied(let supply):
             self.supply = supply
         case .restart:
@@ -176,8 +136,14 @@ struct TaskStateMachine: Sendable, Equatable {
     /// Whether the managers want it to run, or to be ready to.
     var isWanted: Bool { isAssigned && task.desiredState < .shutdown }
 
+    /// Whether the container's main process runs.
+    var isRunning: Bool { container.liveRun != nil }
+
+    /// Whether the container has failed its health checks.
+    var isUnhealthy: Bool { container.run?.isUnhealthy == true }
+
     /// Whether its container runs or is being started.
-    var mayHaveProcess: Bool { isRunning || underWay == .start }
+    var mayHaveProcess: Bool { isRunning || activity == .working(.start) }
 
     /// Whether the task has ended, has been reported as unhealthy or not ready, or is being restarted.
     var hasStoppedServing: Bool {
