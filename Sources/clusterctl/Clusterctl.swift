@@ -46,7 +46,7 @@ enum Clusterctl {
                     return 0
                 }
                 let (session, connection) = try connect(
-                    arguments, environment: environment, console: console, input: input)
+                    for: command, arguments, environment: environment, console: console, input: input)
                 do {
                     let resolved = try await ServiceArguments.resolving(arguments, for: command.syntax, session)
                     try await command.run(resolved, in: session)
@@ -73,7 +73,8 @@ enum Clusterctl {
     }
 
     private static func connect(
-        _ arguments: Arguments, environment: [String: String], console: Console, input: Input?
+        for command: any Command.Type, _ arguments: Arguments, environment: [String: String], console: Console,
+        input: Input?
     ) throws -> (Session, DaemonConnection) {
         // The commands that repair contexts must not need a good one.
         let destination =
@@ -84,7 +85,8 @@ enum Clusterctl {
         let loop = try EventLoop(name: "clusterctl")
         let input = input ?? .standard(loop)
         let connection = try DaemonConnection(
-            to: destination, scope: CommandScope(of: arguments), environment: environment, console: console,
+            to: destination, scope: CommandScope(of: arguments), acceptsOldDaemon: command.acceptsOldDaemon,
+            environment: environment, console: console,
             isInteractive: input.isTerminal, loop: loop)
         let session = Session(
             endpoint: connection.endpoint, engine: connection.engine, upgrader: connection.upgrade,

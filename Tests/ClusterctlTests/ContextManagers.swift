@@ -58,7 +58,7 @@ final class ContextManagers: Sendable {
 
     func stop(_ index: Int) async { await state.withLock { $0.servers[index] }.shutdown(within: .zero) }
 
-    /// The requests since the last call, as `INDEX METHOD`, apart from those for `/info` and `/nodes`.
+    /// The requests since the last call, as `INDEX METHOD`, apart from those for `/_ping`, `/info` and `/nodes`.
     func takeRequests() -> [String] { state.withLock { exchange(&$0.requests, with: []) } }
 
     func ctl(_ words: String...) async -> (status: Int32, output: String, error: String) {
@@ -105,6 +105,7 @@ final class ContextManagers: Sendable {
 
     private func respond(to request: HTTPRequest, at index: Int) throws -> HTTPResponse {
         let (hosts, server) = state.withLock { ($0.hosts, $0.servers[index]) }
+        if request.path.hasSuffix("/_ping") { return .text("OK") }
         if request.path.hasSuffix("/info") { return try .json(info(of: hosts[index], at: index)) }
         if request.path.hasSuffix("/nodes") {
             return try .json(

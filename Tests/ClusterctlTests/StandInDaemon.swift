@@ -58,6 +58,9 @@ final class StandInDaemon: Sendable {
         var jobRuns: [JobRun] = []
         /// Requests for runs that are carried out and then answered as if the leader was lost.
         var lostRunAnswers = 0
+        /// The version of Martlet that `/_ping` names, and the number of those requests.
+        var version: String = EngineAPI.product
+        var pings: Int = 0
         var alerts: [Alert] = []
         /// The newest release of any stack, with the time that its tasks get.
         var release: (record: StackRelease, timeout: Duration?)?
@@ -203,6 +206,13 @@ final class StandInDaemon: Sendable {
 
     private func routes() -> Router {
         var router = Router(prefixes: ["/v{version}"])
+        router.get("/_ping") { [unowned self] _ in
+            let version = state.withLock { state in
+                state.pings += 1
+                return state.version
+            }
+            return HTTPResponse(.ok, headers: ["Server": "Martlet/\(version) (linux)"], body: HTTPBody("OK"))
+        }
         router.get("/info") { [unowned self] _ in try .json(info()) }
         router.get("/version") { _ in
             try .json(EngineVersion(version: "0.1.0", gitCommit: "", architecture: "amd64", kernelVersion: "6.1"))

@@ -34,22 +34,28 @@ final class DaemonConnection: Sendable {
         var checkedUntil: Duration?
         /// The host that has failed last. The next check tries it after the others.
         var failed: String?
+        /// The hosts whose version needs no further check.
+        var accepted: Set<String> = []
     }
 
     private let destination: Destination
     private let file: KnownManagers.File?
     private let scope: CommandScope
+    private let acceptsOldDaemon: Bool
     private let token: String?
     private let console: Console
     private let isInteractive: Bool
     private let loop: EventLoop
     private let state: Mutex<State>
-    /// Lets one request at a time choose the manager.
+    /// Lets one request at a time choose the manager or check its version.
     private let choosing = NameLocks()
 
-    /// - Parameter isInteractive: whether a user can answer the questions of ssh.
+    /// - Parameters:
+    ///   - acceptsOldDaemon: see `Command.acceptsOldDaemon`.
+    ///   - isInteractive: whether a user can answer the questions of ssh.
     init(
-        to destination: Destination, scope: CommandScope, environment: [String: String], console: Console,
+        to destination: Destination, scope: CommandScope, acceptsOldDaemon: Bool = false, environment: [String: String],
+        console: Console,
         isInteractive: Bool, loop: EventLoop
     ) throws {
         let endpoint = try Endpoint(destination.host)
@@ -65,6 +71,7 @@ final class DaemonConnection: Sendable {
         token = endpoint.isWeb || destination.tls != nil ? variable ?? destination.token : nil
         self.destination = destination
         self.scope = scope
+        self.acceptsOldDaemon = acceptsOldDaemon
         self.console = console
         self.isInteractive = isInteractive
         self.loop = loop
@@ -131,11 +138,35 @@ final class DaemonConnection: Sendable {
         -> Response
     {
         let link = try await currentLink()
-        do { return try await call(link) } catch let error as HTTPError where knownAlternatives != nil {
+        do { return try await call(checkingVersion(of: link)) } catch let error as HTTPError
+            where knownAlternatives != nil
+        {
             state.withLock { if $0.current.host == link.host { ($0.checkedUntil, $0.failed) = (nil, link.host) } }
             guard error.isUnsent || request.method.isSafe && request.body.length == 0 else { throw error }
-            return try await call(currentLink())
+            return try await call(checkingVersion(of: currentLink()))
         }
+    }
+
+    /// Refuses a daemon that is too old, before it gets the command's first request.
+    ///
+    /// Daemons name their version only in `/info` and `/_ping`. A context has read the first already, and others send the second once.
+    private func checkingVersion(of link: Link) async throws -> Link {
+        if acceptsOldDaemon { return link }
+        await choosing.enter(link.host)
+        defer { choosing.leave(link.host) }
+        if state.withLock({ $0.accepted.contains(link.host) }) { return link }
+        let server = try await query(link) { engine in
+            let response = try await engine.open(.get, ["_ping"])
+            _ = try await response.body.collect(upTo: EngineClient.answerLimit)
+            return response.headers["Server"] ?? ""
+        }
+        if let version = server?.after(bytes: "Martlet/")?.cut(byte: " ").before, EngineAPI.isTooOld(String(version)),
+            let refusal = ProtocolVersion.refusal(of: "the daemon at \(link.endpoint)", version: nil)
+        {
+            throw Failure(refusal)
+        }
+        state.withLock { _ = $0.accepted.insert(link.host) }
+        return link
     }
 
     // MARK: Choosing the manager
@@ -218,10 +249,19 @@ final class DaemonConnection: Sendable {
     }
 
     private func report(of link: Link) async throws -> ManagerSelection.Report {
-        do {
-            return .node(try await engine(of: link).fetch(SystemInfo.self, ["info"]).swarm)
-        } catch is EngineError, is Failure {
+        guard let info = try await query(link, { try await $0.fetch(SystemInfo.self, ["info"]) }) else {
             return .undisclosed
+        }
+        if !EngineAPI.isTooOld(info.serverVersion) { state.withLock { _ = $0.accepted.insert(link.host) } }
+        return .node(info.swarm)
+    }
+
+    /// Makes a request that precedes those of the command. Returns nil if the daemon refuses it.
+    private func query<Value>(_ link: Link, _ request: (EngineClient) async throws -> Value) async throws -> Value? {
+        do {
+            return try await request(engine(of: link))
+        } catch is EngineError, is Failure {
+            return nil
         } catch let error as HTTPError {
             // The command's own request has not been sent.
             throw HTTPError(error.status, error.message, cause: error.cause, isUnsent: true)

@@ -71,6 +71,7 @@ public enum DaemonCommand {
         let gate = EngineAPIRoutes.gate(of: node, audit: audit)
         let dashboard = TeamDashboard(gate: gate, time: loops.time) { try await node.git.respond(toWebhook: $0) }
         let server = HTTPServer(loop: loops.api) { request in
+            try SystemRoutes.checkClient(of: request)
             if configuration.servesDashboard, let response = await dashboard.respond(onAPI: request) { return response }
             return try await GitLogin.respond(to: request, by: gate)
         }

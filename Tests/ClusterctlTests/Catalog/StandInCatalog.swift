@@ -49,6 +49,7 @@ final class StandInCatalog: Sendable {
     var bodies: [String] { state.withLock { $0.bodies } }
 
     private func respond(to request: HTTPRequest) async throws -> HTTPResponse {
+        if request.path.hasSuffix("/_ping") { return .text("OK") }
         let path = String(request.path.after(bytes: "/v1/") ?? "")
         let body = String(decoding: try await request.body.collect(upTo: 1 << 20), as: UTF8.self)
         state.withLock { state in

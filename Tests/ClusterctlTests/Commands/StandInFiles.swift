@@ -28,6 +28,7 @@ final class StandInFiles: Sendable {
         address = .unix("\(folder)/d.sock")
         loop = try EventLoop(name: "files")
         server = HTTPServer(loop: loop) { request in
+            if request.path.hasSuffix("/_ping") { return .text("OK") }
             let path = request.query["path"] ?? ""
             guard request.method != .put else {
                 _ = try await request.body.collect(upTo: 1 << 20)

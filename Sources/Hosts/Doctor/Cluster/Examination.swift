@@ -5,8 +5,6 @@ package import Platform
 
 /// One run of `clusterctl doctor`: the reports of nodes, and the findings about them and the paths between them.
 package struct Examination: Sendable {
-    private static let upgrade = "Run 'clusterctl cluster upgrade'."
-
     /// The nodes that have answered.
     package private(set) var examined: [(examiner: NodeExaminer, report: NodeReport)] = []
     package private(set) var findings: [Finding] = []
@@ -159,14 +157,15 @@ package struct Examination: Sendable {
     /// The findings that follow from the list of nodes: names that are used twice, older versions, and managers that the leader does not reach.
     static func comparing(_ nodes: [Node], among all: [Node]) -> [Finding] {
         let byName = Dictionary(grouping: all.filter { $0.status.state == .ready }, by: \.displayName)
-        let version = { (node: Node) in HelperProgram.version(in: node.description.engine.engineVersion) }
-        let newest = all.max { version($0).lexicographicallyPrecedes(version($1)) }
+        let behind = Set(all.nodesToUpgrade.map(\.id))
         return nodes.filter { $0.status.state == .ready }.flatMap { node in
             var findings: [Finding] = []
-            if let newest, version(node) != version(newest) {
-                let problem =
-                    "version \(node.description.engine.engineVersion) is older than that of \(newest.displayName)"
-                findings.append(Finding(.warning, .nodes, on: node.displayName, problem, advice: upgrade))
+            if behind.contains(node.id) {
+                findings.append(
+                    Finding(
+                        .warning, .nodes, on: node.displayName,
+                        "version \(node.description.engine.engineVersion) is older than that of other nodes",
+                        advice: "Run 'clusterctl cluster upgrade'."))
             }
             if let first = byName[node.displayName]?.first, first.id != node.id {
                 findings.append(

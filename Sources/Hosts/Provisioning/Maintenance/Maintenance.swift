@@ -32,6 +32,9 @@ package struct Maintenance: Sendable {
     ///
     /// - Returns: false if all nodes had that version already.
     package func upgrade(_ nodes: [Node], to software: Software) async throws -> Bool {
+        if let refusal = try await cluster.nodes().upgradeRefusal {
+            throw Failure(refusal, hint: "Nothing was changed.")
+        }
         let obstacle = { @Sendable (host: HostSurvey) -> String? in
             if case .onHost = software, host.imageVersion != nil {
                 return "it runs Martlet's OS image. Use --image URL"

@@ -1,3 +1,5 @@
+import Platform
+
 /// Version of the daemon (`GET /version`).
 public struct EngineVersion: Codable, Sendable, Equatable {
     public var platform: PlatformName
@@ -74,4 +76,11 @@ public enum EngineAPI {
     public static let oldest = "1.24"
     /// Version of Martlet, for `clusterd --version`.
     public static let product = "0.7.0"
+
+    /// Whether a version of Martlet, such as "0.5.0", precedes the oldest accepted release. False for any other text.
+    public static func isTooOld(_ version: String) -> Bool {
+        let numbers = { (text: String) in text.split(byte: ".").compactMap { Int($0) } }
+        let given = numbers(version)
+        return given.count == 3 && given.lexicographicallyPrecedes(numbers(ProtocolVersion.oldestAcceptedRelease))
+    }
 }

@@ -136,7 +136,9 @@ enum Status: Command {
         let own = nodes.first { $0.id == info.swarm.nodeID && $0.status.state != .down }
         let reported = (own?.reportedProblems ?? []).joined(separator: "\n")
         let lines =
-            warnings(info).filter { !reported.contains($0) }.map { "Warning: \($0)" }
+            (warnings(info).filter { !reported.contains($0) } + [nodes.upgradeWarning].compactMap(\.self)).map {
+                "Warning: \($0)"
+            }
             + alerts.map(line)
         if !lines.isEmpty { text += "\n" + lines.map { Terminal.harmless($0) + "\n" }.joined() }
         return text

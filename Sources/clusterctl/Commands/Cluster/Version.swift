@@ -5,6 +5,7 @@ import Model
 /// Prints the versions of this client and of the daemon.
 enum Version: Command {
     static let syntax = Syntax(path: ["version"], summary: "Show the versions of clusterctl and the daemon")
+    static let acceptsOldDaemon: Bool = true
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
         let client = JSONValue.object([

@@ -27,6 +27,7 @@ enum ManagerBackup: Command {
         examples: [
             .init("clusterctl manager backup --passphrase-file FILE cluster.backup", "Encrypt it without a prompt")
         ])
+    static let acceptsOldDaemon: Bool = true
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
         let path = arguments.positionals[0]

@@ -8,6 +8,7 @@ enum NodeList: Command {
     static let syntax = Syntax(
         path: ["node", "ls"], summary: "List the nodes of the cluster",
         options: [.flag("quiet", short: "q", "Print only IDs")])
+    static let acceptsOldDaemon: Bool = true
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
         let nodes = try await session.engine.fetch([Fetched<Node>].self, ["nodes"])

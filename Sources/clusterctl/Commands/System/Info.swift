@@ -4,6 +4,7 @@ import HTTP
 /// Shows what a node is and has.
 enum Info: Command {
     static let syntax = Syntax(path: ["info"], summary: "Show system information about this node")
+    static let acceptsOldDaemon: Bool = true
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
         let info = try await session.engine.fetch(JSONValue.self, ["info"])

@@ -32,6 +32,17 @@ struct SystemRoutes: Sendable {
         routes.node.get("/metrics", .read(.cluster, .all)) { _ in await Self.metrics() }
     }
 
+    /// Refuses a `clusterctl` that is too old, except for its command `version`. Other clients pass.
+    static func checkClient(of request: HTTPRequest) throws(HTTPError) {
+        guard let version = request.headers["User-Agent"]?.after(bytes: "clusterctl/"),
+            EngineAPI.isTooOld(String(version)), !request.path.hasSuffix("/version")
+        else { return }
+        throw HTTPError(
+            .badRequest,
+            "this clusterctl is older than \(ProtocolVersion.oldestAcceptedRelease). Upgrade it to \(EngineAPI.product), "
+                + "the version of the daemon")
+    }
+
     /// Text exposition format 0.0.4.
     static func metrics() async -> HTTPResponse {
         HTTPResponse(
