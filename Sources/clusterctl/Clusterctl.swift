@@ -91,7 +91,7 @@ enum Clusterctl {
         let session = Session(
             endpoint: connection.endpoint, engine: connection.engine, upgrader: connection.upgrade,
             forward: connection.forward, console: console, input: input, format: format, host: arguments.value("host"),
-            environment: environment)
+            environment: environment, time: loop.time)
         return (session, connection)
     }
 }

@@ -21,9 +21,11 @@ struct Session: Sendable {
     let host: String?
     /// Environment variables that commands read.
     let environment: [String: String]
+    /// The clock of waits and time limits.
+    let time: any TimeSource
 
-    /// The clock that ages in tables are counted from.
-    var now: Timestamp { WallClock.now() }
+    /// The time of day, from which ages in tables are counted.
+    var now: Timestamp { time.wall }
 
     func show(_ listing: Listing) throws { console.write(try listing.text(format, width: console.width)) }
 

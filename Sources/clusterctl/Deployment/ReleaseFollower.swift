@@ -7,7 +7,8 @@ import Stacks
 /// Shows how the leader rolls a release out. It changes nothing, so the release goes on without it.
 struct ReleaseFollower: Sendable {
     private enum Limits {
-        static let intervals = Backoff(from: .milliseconds(10), to: .milliseconds(100))
+        static let firstInterval: Duration = .milliseconds(10)
+        static let interval: Duration = .milliseconds(100)
         /// How long the managers may be out of reach, for example during an election or a restart.
         static let silence: Duration = .seconds(60)
     }
@@ -66,7 +67,7 @@ struct ReleaseFollower: Sendable {
         guard written.release.isUnderWay || written.release.state == .done, !isDetached else { return written.release }
         return try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask {
-                var watch = ConvergenceWatch(session.engine, clock: SystemTime(), timeout: .seconds(Int32.max))
+                var watch = ConvergenceWatch(session.engine, clock: session.time, timeout: .seconds(Int32.max))
                 (watch.stack, watch.isRollback) = (
                     written.release.stack, written.release.origin != written.release.number
                 )
@@ -76,7 +77,7 @@ struct ReleaseFollower: Sendable {
             let ended = try await poll(written, while: \.isUnderWay).release
             if ended.state == .done {
                 // This watch began a moment after the leader's.
-                group.addTask { try? await Task.sleep(for: .seconds(2)) }
+                group.addTask { try? await session.time.sleep(for: .seconds(2)) }
                 try await group.next()
             }
             group.cancelAll()
@@ -85,20 +86,22 @@ struct ReleaseFollower: Sendable {
     }
 
     private func poll(_ first: ReleaseProgress, while goesOn: (StackRelease) -> Bool) async throws -> ReleaseProgress {
-        var (last, intervals) = (first, Limits.intervals)
-        while goesOn(last.release) {
-            try await Task.sleep(for: intervals.next())
+        guard goesOn(first.release) else { return first }
+        var last = first
+        try await session.wait(every: Limits.firstInterval, upTo: Limits.interval, pausesFirst: true) {
             last = try await progress(of: last.release.stack, last.release.number, after: last.position)
             for line in last.lines { session.console.print(line, isQuiet: isQuiet) }
+            return !goesOn(last.release)
         }
         return last
     }
 
     private func progress(of stack: String, _ number: Int, after position: String?) async throws -> ReleaseProgress {
-        let deadline = ContinuousClock.now + Limits.silence
-        while true {
+        var progress: ReleaseProgress?
+        var cause = ""
+        try await session.wait(every: Limits.interval, within: Limits.silence) {
             do {
-                return try await session.engine.fetch(
+                progress = try await session.engine.fetch(
                     ReleaseProgress.self, EngineClient.releases(of: stack) + ["\(number)"],
                     query: position.map { [("after", $0)] } ?? [])
             } catch let error as EngineError where error.isNotFound {
@@ -106,16 +109,15 @@ struct ReleaseFollower: Sendable {
             } catch let error as EngineError where error.status < 500 {
                 throw error
             } catch {
-                guard ContinuousClock.now < deadline else {
-                    throw Failure(
-                        "cannot follow release \(number) of \(stack): \((error as? Failure)?.message ?? "\(error)")",
-                        hint:
-                            "The managers continue the release. Run 'clusterctl stack releases \(stack)' to see its state.",
-                        exitStatus: Failure.Exit.unreachable)
-                }
-                try await Task.sleep(for: Limits.intervals.pauses.upperBound)
+                cause = (error as? Failure)?.message ?? "\(error)"
             }
+            return progress != nil
         }
+        if let progress { return progress }
+        throw Failure(
+            "cannot follow release \(number) of \(stack): \(cause)",
+            hint: "The managers continue the release. Run 'clusterctl stack releases \(stack)' to see its state.",
+            exitStatus: Failure.Exit.unreachable)
     }
 }
 

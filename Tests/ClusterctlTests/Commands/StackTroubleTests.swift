@@ -1,4 +1,3 @@
-import HTTP
 import Model
 import Platform
 import Synchronization
@@ -140,17 +139,7 @@ import Testing
     @Test(arguments: [("No such image: web:12 on any node", false), ("No such image: web:1 on any node", true)])
     func aMissingImageIsWarnedOfUnlessTheFailureNamesIt(failure: String, warns: Bool) async throws {
         let recording = RecordingConsole()
-        let engine = EngineClient(endpoint: try Endpoint("unix:///x"), isSecured: false, token: nil) { _ in
-            throw Failure("no request is expected")
-        }
-        let input = Input(
-            isTerminal: false, pieces: ThreadedPieces(named: "input") { _ in }, size: { nil }, resized: {},
-            signal: { $0[0] })
-        let session = Session(
-            endpoint: try Endpoint("unix:///x"), engine: engine,
-            upgrader: { _ in throw Failure("no request is expected") },
-            forward: { _ in throw Failure("no request is expected") }, console: recording.console, input: input,
-            format: .table, host: nil, environment: [:])
+        let session = try Session.withoutDaemon(console: recording.console)
         await #expect(throws: Failure.self) {
             try await MissingImageWarnings.deferring(Arguments(path: ["stack", "deploy"]), session) { inner in
                 inner.console.warn(of: ["No node has the image web:12, and its registry does not provide it", "other"])

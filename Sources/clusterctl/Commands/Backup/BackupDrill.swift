@@ -50,17 +50,16 @@ enum BackupDrill: Command {
         let progress = session.console.progress()
         defer { progress?.clear() }
         var drill = begun
-        while drill.phase != .ended {
-            try await Task.sleep(for: interval)
-            do {
-                guard let present = try await session.drills().first(where: { $0.id == begun.id }) else {
-                    throw Failure("the drill of \(begun.stack) is gone")
-                }
-                drill = present
-                progress?.show(["\(drill.keptName ?? drill.stack): \(drill.phase.rawValue)"])
-            } catch let error as EngineError where error.isTransient {
-                progress?.show(["no manager responds. The next leader continues the drill"])
+        guard drill.phase != .ended else { return drill }
+        try await session.wait(every: interval, pausesFirst: true) {
+            guard let present = try await session.drills().first(where: { $0.id == begun.id }) else {
+                throw Failure("the drill of \(begun.stack) is gone")
             }
+            drill = present
+            progress?.show(["\(drill.keptName ?? drill.stack): \(drill.phase.rawValue)"])
+            return drill.phase == .ended
+        } onTransientError: {
+            progress?.show(["no manager responds. The next leader continues the drill"])
         }
         return drill
     }

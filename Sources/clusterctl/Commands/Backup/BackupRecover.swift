@@ -90,17 +90,20 @@ enum BackupRecover: Command {
     private static func waitForVolumes(in session: Session) async throws -> BackupListing {
         let progress = session.console.progress()
         defer { progress?.clear() }
-        while true {
-            let (listing, operations) = (try await session.backups(), try await OperationWait.list(in: session))
+        var listing = BackupListing()
+        try await session.wait(every: interval) {
+            listing = try await session.backups()
+            let operations = try await OperationWait.list(in: session)
             let loading = (listing.loads ?? []).filter(\.isUnderWay)
-            guard listing.restoring > 0 || !loading.isEmpty else { return listing }
+            guard listing.restoring > 0 || !loading.isEmpty else { return true }
             let open = operations.filter { !$0.phase.isOver }
             // After damage, the leader waits for the repair of the index before it tries again.
             let isPausing = open.isEmpty && listing.restoring > 0 && operations.contains { $0.error != nil }
             progress?.show(
                 open.map(\.progress) + loading.map(\.progress) + ["volumes left: \(listing.restoring)"]
                     + (isPausing ? ["a restore has failed, and is tried again within a minute"] : []))
-            try await Task.sleep(for: interval)
+            return false
         }
+        return listing
     }
 }

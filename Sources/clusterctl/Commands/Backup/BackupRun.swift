@@ -30,9 +30,8 @@ enum BackupRun: Command {
         guard !arguments.flag("detach") else { return session.console.line(backup.id) }
         let progress = session.console.progress()
         defer { progress?.clear() }
-        while backup.phase == .running {
-            try await Task.sleep(for: interval)
-            do {
+        if backup.phase == .running {
+            try await session.wait(every: interval, pausesFirst: true) {
                 let listing = try await session.backups()
                 guard let now = listing.backups.first(where: { $0.id == backup.id }) else {
                     throw Failure("the backup \(backup.id) is gone")
@@ -42,8 +41,9 @@ enum BackupRun: Command {
                     "\($0.subject)" + ($0.bytes.map { ", \(ByteSize.decimal($0)) read" } ?? "")
                 }
                 if !steps.isEmpty { progress?.show(steps) }
-            } catch let error as EngineError where error.isTransient {
-                progress?.show(["no manager responds. The next leader continues the drill"])
+                return backup.phase != .running
+            } onTransientError: {
+                progress?.show(["no manager responds. The next leader continues the backup"])
             }
         }
         progress?.clear()

@@ -50,19 +50,16 @@ struct KeyUsers {
     private func waitForTasks() async throws {
         let services: [Service] = try await session.engine.services(inStack: stack)
         let ids = Set(services.filter { $0.spec.usesDiscovery && $0.spec.isStopped }.map(\.id))
-        let deadline = ContinuousClock.now + ConvergenceWatch.defaultTimeout
-        while true {
+        var left: ClusterTask?
+        try await session.wait(every: Self.interval, within: ConvergenceWatch.defaultTimeout) {
             let tasks: [ClusterTask] = try await session.engine.fetch([ClusterTask].self, ["tasks"])
             let down = Set(((try? await session.engine.nodes()) ?? []).filter { $0.status.state == .down }.map(\.id))
-            let left: [ClusterTask] = tasks.filter { task in
+            left = tasks.first { task in
                 ids.contains(task.serviceID) && !task.status.state.isTerminal
                     && task.nodeID.map(down.contains) == false
             }
-            guard let task = left.first else { return }
-            guard ContinuousClock.now < deadline else {
-                throw Failure("a task of \(task.serviceName) has not stopped, so nothing was restored")
-            }
-            try await Task.sleep(for: Self.interval)
+            return left == nil
         }
+        if let left { throw Failure("a task of \(left.serviceName) has not stopped, so nothing was restored") }
     }
 }

@@ -11,25 +11,20 @@ enum LoadWait {
         guard !slots.isEmpty else { return }
         let progress = session.console.progress()
         defer { progress?.clear() }
-        while true {
-            let open: [DumpLoad.Status]
-            do { open = try await session.backups().loads?.filter { slots.contains($0.slot) } ?? [] } catch let error
-                as EngineError where error.isTransient
-            {
-                progress?.show(["no manager responds. The nodes continue the restore"])
-                try await Task.sleep(for: interval)
-                continue
-            }
-            guard open.contains(where: \.isUnderWay) else {
-                progress?.clear()
-                for slot in Set(slots).subtracting(open.map(\.slot)).sorted() {
-                    session.console.line(Terminal.harmless("\(slot) has loaded its dump"))
-                }
-                return try report(open, in: session)
-            }
+        var open: [DumpLoad.Status] = []
+        try await session.wait(every: interval) {
+            open = try await session.backups().loads?.filter { slots.contains($0.slot) } ?? []
+            guard open.contains(where: \.isUnderWay) else { return true }
             progress?.show(open.filter(\.isUnderWay).map(\.progress))
-            try await Task.sleep(for: interval)
+            return false
+        } onTransientError: {
+            progress?.show(["no manager responds. The nodes continue the restore"])
         }
+        progress?.clear()
+        for slot in Set(slots).subtracting(open.map(\.slot)).sorted() {
+            session.console.line(Terminal.harmless("\(slot) has loaded its dump"))
+        }
+        try report(open, in: session)
     }
 
     /// Warns of the loads that wait for their task, and fails for those that wait for a user.

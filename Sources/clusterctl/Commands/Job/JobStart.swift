@@ -65,22 +65,19 @@ enum JobStart: Command {
     private static func wait(
         for number: UInt64, of name: String, _ limit: Duration?, _ session: Session
     ) async throws -> JobRun {
-        let start = ContinuousClock.now
-        var intervals = Backoff(from: .milliseconds(50), to: .seconds(1))
-        while true {
-            do {
-                let job = try await session.engine.fetch(JobSummary.self, ["cluster", "jobs", name])
-                guard let run = job.runs.first(where: { $0.number == number && $0.state != .skipped }) else {
-                    throw Failure("run \(number) of \(name) is not in its history any more")
-                }
-                if run.isOver { return run }
-            } catch let error as EngineError where error.isTransient {}
-            if let limit, ContinuousClock.now - start >= limit {
-                throw Failure(
-                    "run \(number) of \(name) is still running after \(DurationText.human(limit).firstLowercased)",
-                    hint: "Run 'clusterctl job stop \(name) \(number)' to stop it.")
+        var ended: JobRun?
+        try await session.wait(every: .milliseconds(50), upTo: .seconds(1), within: limit) {
+            let job = try await session.engine.fetch(JobSummary.self, ["cluster", "jobs", name])
+            guard let run = job.runs.first(where: { $0.number == number && $0.state != .skipped }) else {
+                throw Failure("run \(number) of \(name) is not in its history any more")
             }
-            try await Task.sleep(for: intervals.next())
+            if run.isOver { ended = run }
+            return run.isOver
+        } onTransientError: {
         }
+        if let ended { return ended }
+        throw Failure(
+            "run \(number) of \(name) is still running after \(DurationText.human(limit ?? .zero).firstLowercased)",
+            hint: "Run 'clusterctl job stop \(name) \(number)' to stop it.")
     }
 }

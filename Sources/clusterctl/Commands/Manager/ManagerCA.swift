@@ -56,24 +56,22 @@ enum ManagerCA: Command {
 
     private static func wait(_ arguments: Arguments, in session: Session) async throws {
         let timeout = Duration.nanoseconds(try arguments.nanoseconds("timeout") ?? 300_000_000_000)
-        let start = ContinuousClock.now
         let progress = arguments.flag("quiet") ? nil : session.console.progress()
-        while true {
-            guard let rotation = try await state(session).rotation else { break }
-            let nodes = try await session.engine.fetch([Node].self, ["nodes"])
-            let text = rotation.text(nodes)
+        var text = ""
+        let isComplete = try await session.wait(every: interval, within: timeout) {
+            guard let rotation = try await state(session).rotation else { return true }
+            text = rotation.text(try await session.engine.fetch([Node].self, ["nodes"]))
             progress?.show([text])
-            guard ContinuousClock.now - start < timeout else {
-                progress?.finish()
-                throw Failure(
-                    "the rotation is not complete after \(DurationText.human(timeout).firstLowercased): \(text)",
-                    hint:
-                        "It continues when these nodes are back. Run 'clusterctl node rm --force NODE' to remove a lost node."
-                )
-            }
-            try await Task.sleep(for: interval)
+            return false
         }
         progress?.finish()
+        guard isComplete else {
+            throw Failure(
+                "the rotation is not complete after \(DurationText.human(timeout).firstLowercased): \(text)",
+                hint:
+                    "It continues when these nodes are back. Run 'clusterctl node rm --force NODE' to remove a lost node."
+            )
+        }
         guard !arguments.flag("quiet") else { return }
         session.console.line(
             "The root certificate was rotated, and all nodes have new certificates.\n"

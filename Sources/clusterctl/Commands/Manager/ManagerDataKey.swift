@@ -36,17 +36,15 @@ enum ManagerDataKey: Command {
 
     private static func wait(_ arguments: Arguments, in session: Session) async throws -> DataKeyStatus {
         let timeout = Duration.nanoseconds(try arguments.nanoseconds("timeout") ?? 300_000_000_000)
-        let start = ContinuousClock.now
-        while true {
-            let status = try await status(session)
-            if status.former.isEmpty { return status }
-            guard ContinuousClock.now - start < timeout else {
-                throw Failure(
-                    "the new key is in use, but some data is still encrypted with the old one",
-                    hint: "The rotation continues. Run 'clusterctl manager data-key' to check whether it is complete.")
-            }
-            try await Task.sleep(for: interval)
+        var last: DataKeyStatus?
+        let isComplete = try await session.wait(every: interval, within: timeout) {
+            last = try await status(session)
+            return last?.former.isEmpty == true
         }
+        if isComplete, let last { return last }
+        throw Failure(
+            "the new key is in use, but some data is still encrypted with the old one",
+            hint: "The rotation continues. Run 'clusterctl manager data-key' to check whether it is complete.")
     }
 
     private static func show(_ status: DataKeyStatus, _ session: Session) throws {

@@ -20,13 +20,12 @@ enum ManagerTransfer: Command {
         }
         let former = try await leader(session)
         try await session.engine.call(.post, ["swarm", "transfer"], query: query)
-        let start = ContinuousClock.now
-        while ContinuousClock.now - start < patience {
-            if let now = try? await leader(session), now.id != former?.id {
-                return session.console.line("\(now.displayName) is the leader now.")
-            }
-            try await Task.sleep(for: interval)
+        var next: Node?
+        let hasChanged = try await session.wait(every: interval, within: patience) {
+            next = try? await leader(session)
+            return next != nil && next?.id != former?.id
         }
+        if hasChanged, let next { return session.console.line("\(next.displayName) is the leader now.") }
         throw Failure(
             "\(former?.displayName ?? "the same manager") is still the leader",
             hint: "The other manager did not take over. Run 'clusterctl manager ls' to check whether it is reachable.")

@@ -15,42 +15,41 @@ enum DrainWait {
 
     static func run(_ nodes: [Node], _ arguments: Arguments, in session: Session) async throws {
         let timeout = Duration.nanoseconds(try arguments.nanoseconds("timeout") ?? 300_000_000_000)
-        let start = ContinuousClock.now
         let progress = session.console.progress()
         let names = names(of: nodes)
-        while true {
-            var lines = ["no manager responds"]
-            do {
-                let tasks = try await tasks(on: nodes, in: session).unfinished
-                let left = arguments.flag("stop-all") ? tasks : tasks.leavingOnDrain
-                guard !left.isEmpty else {
-                    progress?.clear()
-                    if let (text, hint) = staying(among: tasks, names) { throw Failure(text, hint: hint) }
-                    return session.console.line(
-                        "\(names.values.sorted().joined(separator: ", ")) \(names.count == 1 ? "runs" : "run") no tasks"
-                    )
-                }
-                lines = text(left, names)
-            } catch let error as EngineError where error.isTransient {}
+        var unfinished: [ClusterTask] = []
+        var lines: [String] = []
+        let isDrained = try await session.wait(every: interval, within: timeout) {
+            unfinished = try await tasks(on: nodes, in: session).unfinished
+            let left = arguments.flag("stop-all") ? unfinished : unfinished.leavingOnDrain
+            guard !left.isEmpty else { return true }
+            lines = text(left, names)
             progress?.show(lines)
-            guard ContinuousClock.now - start < timeout else {
-                throw Failure(
-                    "tasks are left after \(DurationText.human(timeout).firstLowercased)\n"
-                        + lines.joined(separator: "\n"),
-                    hint: "The cluster keeps moving them. Run 'clusterctl task ls' to see why they wait.")
-            }
-            try await Task.sleep(for: interval)
+            return false
+        } onTransientError: {
+            lines = ["no manager responds"]
+            progress?.show(lines)
         }
+        guard isDrained else {
+            throw Failure(
+                "tasks are left after \(DurationText.human(timeout).firstLowercased)\n" + lines.joined(separator: "\n"),
+                hint: "The cluster keeps moving them. Run 'clusterctl task ls' to see why they wait.")
+        }
+        progress?.clear()
+        if let (text, hint) = staying(among: unfinished, names) { throw Failure(text, hint: hint) }
+        session.console.line(
+            "\(names.values.sorted().joined(separator: ", ")) \(names.count == 1 ? "runs" : "run") no tasks")
     }
 
     /// Names the tasks that a drain leaves running. The drain has begun, so it is no error if they cannot be listed.
     static func warnOfStayingTasks(on nodes: [Node], in session: Session) async {
         var tasks: [ClusterTask] = []
-        for _ in 0..<decisionChecks {
-            guard let current = try? await self.tasks(on: nodes, in: session).unfinished else { break }
-            tasks = current
-            guard (try? await isUndecided(tasks, in: session)) == true else { break }
-            try? await Task.sleep(for: interval)
+        var checks = 0
+        _ = try? await session.wait(every: interval) {
+            tasks = try await self.tasks(on: nodes, in: session).unfinished
+            checks += 1
+            guard checks < decisionChecks else { return true }
+            return try await !isUndecided(tasks, in: session)
         }
         if let (text, hint) = staying(among: tasks, names(of: nodes)) { session.console.warn(text + "\n" + hint) }
     }

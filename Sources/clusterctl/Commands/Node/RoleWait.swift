@@ -42,36 +42,34 @@ enum RoleWait {
     private static func wait(for node: Node, _ role: NodeRole, _ timeout: Duration, in session: Session) async throws
         -> Bool
     {
-        let start = ContinuousClock.now
         let own = try await session.engine.fetch(SystemInfo.self, ["info"]).swarm.nodeID
-        while true {
-            var word = "no manager responds"
-            do {
-                let now = try await session.engine.fetch(Node.self, ["nodes", node.id])
-                // Somebody else has changed the role again.
-                guard now.spec.role == role else { return true }
-                if role == .worker, now.managerStatus == nil, now.status.state == .down { return false }
-                if now.is(role) { return true }
-                word = now.status.message ?? now.status.state.rawValue
-            } catch let error as EngineError where error.isTransient {
-                // The leader changes, or the node that is asked is no manager any more: then it does not know.
-                if error.reason == .notAManager, role == .worker || node.id != own {
-                    guard node.id != own else { return true }
-                    session.console.warn(
-                        "The change was accepted. The node you are connected to is no longer a manager and cannot show "
-                            + "when it is complete. Run 'clusterctl node ls' on another manager.")
-                    return true
-                }
+        var word = ""
+        var isDown = false
+        let hasEnded = try await session.wait(every: interval, within: timeout) {
+            let now: Node
+            do { now = try await session.engine.fetch(Node.self, ["nodes", node.id]) } catch let error as EngineError
+                where error.reason == .notAManager && (role == .worker || node.id != own)
+            {
+                guard node.id != own else { return true }
+                session.console.warn(
+                    "The change was accepted. The node you are connected to is no longer a manager and cannot show "
+                        + "when it is complete. Run 'clusterctl node ls' on another manager.")
+                return true
             }
-            guard ContinuousClock.now - start < timeout else {
-                throw Failure(
-                    "\(node.displayName) is not a \(role.rawValue) after \(DurationText.human(timeout).firstLowercased) (\(word))",
-                    hint:
-                        "The cluster keeps trying. Check 'clusterctl node ls' and the log of clusterd on the leader."
-                )
-            }
-            try await Task.sleep(for: interval)
+            // Somebody else has changed the role again.
+            guard now.spec.role == role else { return true }
+            isDown = role == .worker && now.managerStatus == nil && now.status.state == .down
+            word = now.status.message ?? now.status.state.rawValue
+            return isDown || now.is(role)
+        } onTransientError: {
+            word = "no manager responds"
         }
+        guard hasEnded else {
+            throw Failure(
+                "\(node.displayName) is not a \(role.rawValue) after \(DurationText.human(timeout).firstLowercased) (\(word))",
+                hint: "The cluster keeps trying. Check 'clusterctl node ls' and the log of clusterd on the leader.")
+        }
+        return !isDown
     }
 }
 
@@ -83,9 +81,4 @@ extension Node {
         case .worker: managerStatus == nil && currentRole == .worker && certificate?.role != .manager
         }
     }
-}
-
-extension EngineError {
-    /// Another attempt may be answered.
-    var isTransient: Bool { isWithoutLeader || status >= 500 }
 }

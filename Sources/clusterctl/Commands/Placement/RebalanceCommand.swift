@@ -78,22 +78,21 @@ enum RebalanceCommand: Command {
     private static func follow(_ session: Session, nodes: [String: String]) async throws {
         let progress = session.console.progress()
         var shown = 0
-        while true {
-            do {
-                let moves = try await session.engine.fetch(Rebalance.self, path).moves
-                while shown < moves.count, moves[shown].isOver {
-                    progress?.clear()
-                    session.console.line(line(moves[shown], nodes: nodes))
-                    shown += 1
-                }
-                guard shown < moves.count else {
-                    let failed = moves.count { $0.state == .failed }
-                    guard failed > 0 else { return }
-                    throw Failure("\(failed) of \(moves.count) tasks were not moved")
-                }
-                progress?.show(["moving \(moves[shown].taskName) (\(shown + 1) of \(moves.count))"])
-            } catch let error as EngineError where error.isTransient {}
-            try await Task.sleep(for: interval)
+        try await session.wait(every: interval) {
+            let moves = try await session.engine.fetch(Rebalance.self, path).moves
+            while shown < moves.count, moves[shown].isOver {
+                progress?.clear()
+                session.console.line(line(moves[shown], nodes: nodes))
+                shown += 1
+            }
+            guard shown < moves.count else {
+                let failed = moves.count { $0.state == .failed }
+                guard failed > 0 else { return true }
+                throw Failure("\(failed) of \(moves.count) tasks were not moved")
+            }
+            progress?.show(["moving \(moves[shown].taskName) (\(shown + 1) of \(moves.count))"])
+            return false
+        } onTransientError: {
         }
     }
 

@@ -30,7 +30,7 @@ enum ConvergenceWait {
         isScaling: Bool = false, before: Service? = nil
     ) async throws {
         guard !arguments.flag("detach") else { return }
-        var watch = ConvergenceWatch(session.engine, clock: SystemTime(), timeout: try timeout(arguments))
+        var watch = ConvergenceWatch(session.engine, clock: session.time, timeout: try timeout(arguments))
         (watch.stack, watch.isRollback, watch.isScaling) = (stack, isRollback, isScaling)
         let failures = try await show(watch, of: ids, isQuiet: arguments.flag("quiet"), session, before: before)
         for failure in failures.dropFirst() { session.console.warn(Terminal.harmlessLines("\(failure)")) }

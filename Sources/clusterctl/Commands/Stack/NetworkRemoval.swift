@@ -28,20 +28,20 @@ struct NetworkRemoval {
 
     /// - Throws: `Failure` that names the networks that stay, when the time is over or only tasks of nodes that are down are left.
     func run(_ networks: [Network]) async throws {
-        let start = ContinuousClock.now
+        let start = session.time.monotonic
         var left = networks
         var announced: Set<String> = []
-        while true {
+        try await session.wait(every: Limits.interval) {
             let blocked = try await remove(left)
-            guard !blocked.isEmpty else { return }
-            let waited = ContinuousClock.now - start
+            guard !blocked.isEmpty else { return true }
+            let waited = session.time.monotonic - start
             if waited >= timeout || blocked.allSatisfy(\.obstacle.isLasting) { throw failure(blocked) }
             for (network, obstacle) in blocked where waited >= Limits.silence && !obstacle.isLasting {
                 guard announced.insert(network.id).inserted else { continue }
                 session.console.line("waiting to remove network \(network.networkName): \(obstacle.text)")
             }
             left = blocked.map(\.network)
-            try await Task.sleep(for: Limits.interval)
+            return false
         }
     }
 

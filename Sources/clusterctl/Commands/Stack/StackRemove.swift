@@ -201,7 +201,9 @@ enum StackRemove: Command {
         guard record != nil || !services.isEmpty || !networks.isEmpty || !files.isEmpty || !volumes.isEmpty else {
             throw StackServiceNames.missing(stack)
         }
-        try await DependentsFirst(stack: stack, deadline: .now + timeout, session: session).run(services) { service in
+        try await DependentsFirst(stack: stack, deadline: session.time.monotonic + timeout, session: session).run(
+            services
+        ) { service in
             try await session.engine.call(.delete, ["services", service.id])
             session.console.line("service \(service.name ?? service.id) removed")
         }

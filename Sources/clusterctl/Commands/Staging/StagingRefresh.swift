@@ -152,7 +152,9 @@ struct StagingRefresh: Command {
 
     private func removeServices() async throws {
         let services = try await session.engine.services(inStack: name)
-        try await DependentsFirst(stack: name, deadline: .now + timeout, session: session).run(services) { service in
+        try await DependentsFirst(stack: name, deadline: session.time.monotonic + timeout, session: session).run(
+            services
+        ) { service in
             try await session.engine.call(.delete, ["services", service.id])
             session.console.line("service \(service.name ?? service.id) removed")
         }
@@ -168,13 +170,12 @@ struct StagingRefresh: Command {
         try await VolumeRemoval.remove(
             try await volumes(), within: timeout, retry: "staging refresh \(name)", in: session)
         try await session.engine.call(.delete, ["cluster", "stacks", name, "keys"])
-        let deadline = ContinuousClock.now + timeout
-        while let left = try await volumes().first {
-            guard ContinuousClock.now < deadline else {
-                throw Failure("\(left.node) still has the volume \(left.name)")
-            }
-            try await Task.sleep(for: Self.interval)
+        var left: VolumeSummary?
+        try await session.wait(every: Self.interval, within: timeout) {
+            left = try await volumes().first
+            return left == nil
         }
+        if let left { throw Failure("\(left.node) still has the volume \(left.name)") }
     }
 
     /// Deploys the stack with the images that it had. The leader fills the volumes first, and migrations run on the copy.

@@ -13,16 +13,13 @@ enum OperationWait {
         "node", "NODE", "The node that has the volume, if several have one of that name")
 
     static func run(_ begun: [OperationSummary], in session: Session) async throws {
+        guard !begun.isEmpty else { return }
         let progress = session.console.progress()
-        var (open, failures, ends) = (begun, [String](), [String: ContinuousClock.Instant]())
+        var (open, failures, ends) = (begun, [String](), [String: Duration]())
         var restored: [String] = []
-        while !open.isEmpty {
-            try await Task.sleep(for: interval)
+        try await session.wait(every: interval, pausesFirst: true) {
             let all: [OperationSummary]
-            do { all = try await list(in: session) } catch let error as EngineError where error.isTransient {
-                progress?.show(["no manager responds. The nodes continue the restore"])
-                continue
-            } catch {
+            do { all = try await list(in: session) } catch  where (error as? EngineError)?.isTransient != true {
                 progress?.clear()
                 session.console.warn(of: [
                     "this command cannot follow the operation any more, but the nodes continue it"
@@ -34,10 +31,10 @@ enum OperationWait {
                 operation.slots = first.slots
                 operation.volumes = first.volumes
                 guard operation.phase.isOver else { return operation }
-                let end = ends[operation.id, default: .now]
+                let end = ends[operation.id, default: session.time.monotonic]
                 ends[operation.id] = end
                 let isCleaning =
-                    !operation.isSettled && operation.kind != "promotion" && ContinuousClock.now - end < cleanUp
+                    !operation.isSettled && operation.kind != "promotion" && session.time.monotonic - end < cleanUp
                 if isCleaning { return operation }
                 progress?.clear()
                 if operation.phase == .done {
@@ -49,6 +46,9 @@ enum OperationWait {
                 return nil
             }
             progress?.show(open.map(\.progress))
+            return open.isEmpty
+        } onTransientError: {
+            progress?.show(["no manager responds. The nodes continue the restore"])
         }
         progress?.clear()
         guard !failures.isEmpty else { return }

@@ -82,7 +82,7 @@ struct VolumeRemoval {
     static func remove(_ volumes: [VolumeSummary], within timeout: Duration, retry: String, in session: Session)
         async throws
     {
-        let deadline = ContinuousClock.now + timeout
+        let deadline = session.time.monotonic + timeout
         var failures: [String] = []
         for volume in volumes {
             do {
@@ -98,18 +98,20 @@ struct VolumeRemoval {
             hint: "Run 'clusterctl \(retry)' again when the cause is gone.")
     }
 
-    private static func remove(_ volume: VolumeSummary, until deadline: ContinuousClock.Instant, in session: Session)
+    private static func remove(_ volume: VolumeSummary, until deadline: Duration, in session: Session)
         async throws
     {
-        while true {
+        try await session.wait(every: interval) {
             do {
                 try await session.engine.call(
                     .delete, ["cluster", "volumes", volume.name], query: [("node", volume.nodeID)])
-                return
+                return true
             } catch let error as EngineError where error.isNotFound {
-                return
-            } catch let error as EngineError where [400, 409].contains(error.status) && ContinuousClock.now < deadline {
-                try await Task.sleep(for: interval)
+                return true
+            } catch let error as EngineError
+                where [400, 409].contains(error.status) && session.time.monotonic < deadline
+            {
+                return false
             }
         }
     }

@@ -172,7 +172,9 @@ struct Provider {
             }
             // The connection to a node that is cut off stays open.
             group.addTask {
-                repeat { try await Task.sleep(for: Self.leaderInterval) } while try await leader() == container
+                try await session.wait(every: Self.leaderInterval, pausesFirst: true) {
+                    try await leader() != container
+                }
                 throw Failure("\(stack) has lost its leader during \(action.rawValue)", hint: "Repeat the command.")
             }
             defer { group.cancelAll() }

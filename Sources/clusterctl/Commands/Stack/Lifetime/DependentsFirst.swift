@@ -12,8 +12,8 @@ struct DependentsFirst {
     }
 
     let stack: String
-    /// After this instant, the remaining services wait for no others.
-    let deadline: ContinuousClock.Instant
+    /// After this time of the session's monotonic clock, the remaining services wait for no others.
+    let deadline: Duration
     let session: Session
 
     /// Calls `stop` for each service once the tasks of its dependents have ended.
@@ -27,29 +27,30 @@ struct DependentsFirst {
                     $0.name ?? $0.id, dependencies: $0.spec.dependencies, isGlobal: $0.spec.mode?.global != nil,
                     limit: limit)
             })
-        var dueAt: [String: ContinuousClock.Instant] = [:]
+        var dueAt: [String: Duration] = [:]
         for step in sequence.steps {
             if let due = step.predecessors.compactMap({ dueAt[$0] }).max() {
                 try await waitForTasks(
                     of: Set(step.predecessors.compactMap { byName[$0]?.id }), until: min(due, deadline))
             }
             if let service = byName[step.name] { try await stop(service) }
-            dueAt[step.name] = .now + step.limit
+            dueAt[step.name] = session.time.monotonic + step.limit
         }
     }
 
     /// Tasks on nodes that are down are not waited for. Neither are those that the caller has no permission to list.
-    private func waitForTasks(of serviceIDs: Set<String>, until end: ContinuousClock.Instant) async throws {
+    private func waitForTasks(of serviceIDs: Set<String>, until end: Duration) async throws {
         let filters = EngineClient.filters(["label": ["\(Stack.nameLabel)=\(stack)"]])
-        while ContinuousClock.now < end {
+        let limit = end - session.time.monotonic
+        guard limit > .zero else { return }
+        try await session.wait(every: Limits.interval, within: limit) {
             let tasks = (try? await session.engine.fetch([ClusterTask].self, ["tasks"], query: [filters])) ?? []
             let running = tasks.filter {
                 serviceIDs.contains($0.serviceID) && [.starting, .running].contains($0.status.state)
             }
-            guard !running.isEmpty else { return }
+            guard !running.isEmpty else { return true }
             let down = Set(((try? await session.engine.nodes()) ?? []).filter { $0.status.state == .down }.map(\.id))
-            guard running.contains(where: { !down.contains($0.nodeID ?? "") }) else { return }
-            try await Task.sleep(for: Limits.interval)
+            return running.allSatisfy { down.contains($0.nodeID ?? "") }
         }
     }
 }

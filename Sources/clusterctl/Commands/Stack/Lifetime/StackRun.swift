@@ -53,7 +53,7 @@ enum StackRun: Command {
     /// - Parameter timeout: for preparing the container; nil for the default.
     /// - Throws: `ProgramExit` if the command fails.
     static func execute(_ spec: ServiceSpec, hasTerminal: Bool, timeout: Duration?, _ session: Session) async throws {
-        let deadline = ContinuousClock.now + (timeout ?? ConvergenceWatch.defaultTimeout)
+        let deadline = session.time.monotonic + (timeout ?? ConvergenceWatch.defaultTimeout)
         let id = try await session.engine.fetch(
             Created.self, ["services", "create"], method: .post, json: spec, headers: await spec.imageLogin(session)
         ).id
@@ -92,7 +92,7 @@ enum StackRun: Command {
     }
 
     private static func attach(
-        to id: String, hasTerminal: Bool, until deadline: ContinuousClock.Instant, _ session: Session
+        to id: String, hasTerminal: Bool, until deadline: Duration, _ session: Session
     ) async throws -> Int32 {
         let prepared = try await task(of: id, reaching: .ready, until: deadline, session)
         guard prepared.status.state == .ready, let container = prepared.status.containerStatus?.containerID else {
@@ -116,20 +116,22 @@ enum StackRun: Command {
 
     /// Waits until the only task of a service has come this far.
     private static func task(
-        of id: String, reaching state: TaskState, until deadline: ContinuousClock.Instant, _ session: Session
+        of id: String, reaching state: TaskState, until deadline: Duration, _ session: Session
     ) async throws -> ClusterTask {
         var reason = ""
-        while ContinuousClock.now < deadline {
-            let task = try await session.engine.fetch(
+        var task: ClusterTask?
+        let isReached = try await session.wait(every: interval, within: deadline - session.time.monotonic) {
+            task = try await session.engine.fetch(
                 [ClusterTask].self, ["tasks"], query: [EngineClient.filters(["service": [id]])]
             ).first
-            if let task, task.status.state >= state { return task }
+            if let task, task.status.state >= state { return true }
             if let trouble = task?.status.error, task?.status.state == .pending, !trouble.isEmpty, trouble != reason {
                 session.console.warn(Terminal.harmless("waiting: \(trouble)"))
             }
             reason = task?.trouble ?? ""
-            try await Task.sleep(for: interval)
+            return false
         }
+        if isReached, let task { return task }
         throw Failure("the command did not start in time" + (reason.isEmpty ? "" : ": \(Terminal.harmless(reason))"))
     }
 }

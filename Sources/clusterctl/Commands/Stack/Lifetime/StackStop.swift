@@ -21,7 +21,8 @@ enum StackStop: Command {
 
     static func run(_ given: Arguments, in session: Session) async throws {
         let arguments = try StackFileArguments.naming(given)
-        let deadline = ContinuousClock.now + (try ConvergenceWait.timeout(arguments) ?? ConvergenceWatch.defaultTimeout)
+        let deadline =
+            session.time.monotonic + (try ConvergenceWait.timeout(arguments) ?? ConvergenceWatch.defaultTimeout)
         let order = DependentsFirst(stack: arguments.positionals[0], deadline: deadline, session: session)
         let ids = Set(
             try await StackServiceEdit.run(
@@ -29,16 +30,16 @@ enum StackStop: Command {
             ) {
                 $0.isStopped = true
             })
-        while !arguments.flag("detach") {
+        guard !arguments.flag("detach") else { return }
+        var left: ClusterTask?
+        try await session.wait(every: interval, within: deadline - session.time.monotonic) {
             let tasks = try await session.engine.fetch([ClusterTask].self, ["tasks"])
-            let left = tasks.filter { ids.contains($0.serviceID) && !$0.status.state.isTerminal }
-            guard let task = left.first else { return }
-            guard ContinuousClock.now < deadline else {
-                throw Failure(
-                    "\(task.shortName(nodes: try await session.engine.nodeNames())) has not stopped yet",
-                    hint: "Its node may be down. The task stops when the node is back.")
-            }
-            try await Task.sleep(for: interval)
+            left = tasks.first { ids.contains($0.serviceID) && !$0.status.state.isTerminal }
+            return left == nil
         }
+        guard let left else { return }
+        throw Failure(
+            "\(left.shortName(nodes: try await session.engine.nodeNames())) has not stopped yet",
+            hint: "Its node may be down. The task stops when the node is back.")
     }
 }
