@@ -40,14 +40,14 @@ final class StandInDaemon: Sendable {
         var takenPorts: [ServiceStatus.TakenPort]?
         /// Of every service.
         var versions: [ServiceVersion] = []
-        /// What every change would do; nil: this manager cannot say.
-        var plan: ServicePlan?
+        /// What every change would do.
+        var plan: ServicePlan = ServicePlan(steps: [])
         /// The specs that were sent for plans.
         var planned: [ServiceSpec] = []
-        /// The answer to every check of a deployment; nil: this manager has no such route.
-        var objections: [DeploymentObjection]?
-        /// The answer to every plan of a deployment; nil: this manager has no such route.
-        var plans: [String: ServicePlan]?
+        /// The answer to every check of a deployment; nil if the request is too large.
+        var objections: [DeploymentObjection]? = []
+        /// The answer to every plan of a deployment; nil if the request is too large.
+        var plans: [String: ServicePlan]? = [:]
         /// The body of the last check or plan of a deployment.
         var checked: JSONValue?
         /// What `images/NAME/json` answers, by the name.

@@ -24,23 +24,22 @@ extension StandInDaemon {
             }
         }
         router.post("/cluster/services/plan") { [unowned self] request in
-            guard let plan = state.withLock({ $0.plan }) else { throw HTTPError(.notFound, "page not found") }
             let spec = try await request.decode(ServiceSpec.self)
             state.withLock { $0.planned.append(spec) }
             if spec.taskTemplate.containerSpec?.capabilityAdd == ["FOO"] {
                 throw HTTPError(.badRequest, "rpc error: code = InvalidArgument desc = unknown capability FOO")
             }
-            return try .json(plan)
+            return try .json(state.withLock { $0.plan })
         }
         router.post("/cluster/services/plans") { [unowned self] request in
-            guard let plans = state.withLock({ $0.plans }) else { throw HTTPError(.notFound, "page not found") }
+            guard let plans = state.withLock({ $0.plans }) else { throw HTTPError(.contentTooLarge, "too large") }
             let body = try await request.decode(JSONValue.self)
             state.withLock { $0.checked = body }
             return try .json(plans)
         }
         router.post("/cluster/services/check") { [unowned self] request in
             guard let objections = state.withLock({ $0.objections }) else {
-                throw HTTPError(.notFound, "page not found")
+                throw HTTPError(.contentTooLarge, "too large")
             }
             let body = try await request.decode(JSONValue.self)
             state.withLock { $0.checked = body }

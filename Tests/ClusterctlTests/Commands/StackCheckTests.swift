@@ -23,16 +23,16 @@ import Testing
         return folder.file("compose.yaml")
     }
 
-    /// Older managers check one service at a time, by its plan.
+    /// A deployment that is too large for one request is checked one service at a time, by its plan.
     @Test(arguments: ["plan", "deploy"], [false, true])
-    func aRefusalNamesItsLineAndNothingChanges(command: String, isOlder: Bool) async throws {
+    func aRefusalNamesItsLineAndNothingChanges(command: String, isTooLarge: Bool) async throws {
         let daemon = try StandInDaemon()
         let folder = try TemporaryDirectory("stack")
         let file = try write(Self.old, folder)
         #expect(await daemon.run("stack", "deploy", "-c", file, "--detach", "shop").status == 0)
         let objection = DeploymentObjection(kind: "service", name: "shop_other", message: "unknown capability FOO")
         let before = daemon.state.withLock { state in
-            if isOlder { state.plan = ServicePlan(steps: []) } else { state.objections = [objection] }
+            state.objections = isTooLarge ? nil : [objection]
             return state
         }
         _ = try write(Self.new, folder)
@@ -82,19 +82,20 @@ import Testing
         #expect(error.hasPrefix("clusterctl: \(file):\(line): service web: no\n"), "\(error)")
     }
 
-    @Test(arguments: [false, true]) func servicesArePlannedTogetherIfManagersCan(isOlder: Bool) async throws {
+    @Test(arguments: [false, true]) func servicesArePlannedTogetherIfTheyFitInOneRequest(isTooLarge: Bool) async throws
+    {
         let daemon = try StandInDaemon()
         let folder = try TemporaryDirectory("stack")
         let file = try write(Self.old, folder)
         daemon.state.withLock { state in
             state.objections = []
             state.plan = ServicePlan(steps: [.init(.create, "shop_old.1", node: "host1")], image: "web:1@sha256:01")
-            state.plans = isOlder ? nil : ["shop_old": ServicePlan(steps: [.init(.wait, "shop_old.1")])]
+            state.plans = isTooLarge ? nil : ["shop_old": ServicePlan(steps: [.init(.wait, "shop_old.1")])]
         }
         let result = await daemon.run("stack", "plan", "-c", file, "shop")
-        #expect(result.output.hasSuffix(isOlder ? "starts on host1\n" : "waits for a node\n"), "\(result)")
+        #expect(result.output.hasSuffix(isTooLarge ? "starts on host1\n" : "waits for a node\n"), "\(result)")
         let sent = daemon.state.withLock { $0.checked }?["Services"]?.array?.first?["TaskTemplate"]
-        #expect(sent?["ContainerSpec"]?["Image"]?.text == (isOlder ? "web:1" : "web:1@sha256:01"))
+        #expect(sent?["ContainerSpec"]?["Image"]?.text == (isTooLarge ? "web:1" : "web:1@sha256:01"))
     }
 
     @Test func twoServicesSwapTheirPortsInOneDeployment() async throws {

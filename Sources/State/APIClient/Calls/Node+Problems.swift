@@ -12,7 +12,7 @@ extension Node {
         [problemWithoutConditions].compactMap(\.self) + (description.hostNetwork?.problems ?? [])
     }
 
-    /// `problem` without the messages of the conditions, which it repeats at its end for earlier versions.
+    /// `problem` without the messages of the conditions, which it repeats at its end.
     package var problemWithoutConditions: String? {
         guard let problem, let first = conditions?.first?.message else { return problem }
         return problem.after(bytes: first) != nil ? nil : String(problem.cut(bytes: "; \(first)").before)
