@@ -62,7 +62,7 @@ public struct ClusterAPI: Sendable {
     package func update<Value>(_ body: (inout Transaction) throws -> Value) async throws -> Value {
         do {
             return try await store.update(through: proposer, at: now()) { transaction in
-                if proposer.reaches(level: CommandLevel.users) { transaction.author = author }
+                transaction.author = author
                 return try body(&transaction)
             }.value
         } catch let error as StoreError {
@@ -109,9 +109,9 @@ public struct ClusterAPI: Sendable {
 }
 
 extension ClusterAPI {
-    /// The way to a node; nil unless it is ready and has announced the feature.
-    package func client(of node: Node, having feature: DispatchFeatures) -> HTTPClient? {
-        guard node.status.state == .ready, node.features?.contains(feature) == true else { return nil }
+    /// The client for requests to a node; nil unless the node is ready.
+    package func client(of node: Node) -> HTTPClient? {
+        guard node.status.state == .ready else { return nil }
         return nodeClient?(node.id, node.description.hostname)
     }
 }

@@ -11,9 +11,6 @@ public protocol ClusterOperations: Sendable {
     /// Voters and learners of the Raft group.
     func members() async -> [GroupMember]
 
-    /// The lowest `CommandLevel` of the managers.
-    func commandLevel() async -> Int
-
     /// The digest of the image that a name with a tag stands for on the nodes that are connected; nil if none has it.
     func imageDigest(of name: String) -> String?
 

@@ -26,9 +26,7 @@ package protocol LeaderFeature: Sendable {
     func check(_ service: Service, after former: Service?, in view: AccessView) throws
 
     /// Adds its own writes to the removal of a service by a user.
-    ///
-    /// - Parameter level: the command level of the managers.
-    func noteRemoval(of service: Service, level: Int, in transaction: inout Transaction) throws
+    func noteRemoval(of service: Service, in transaction: inout Transaction) throws
 
     /// Empty without a term.
     var loops: [Loop] { get }
@@ -38,7 +36,7 @@ extension LeaderFeature {
     package func check(_ spec: ServiceSpec) throws {}
     package func check(_ spec: NodeSpec) throws {}
     package func check(_ service: Service, after former: Service?, in view: AccessView) throws {}
-    package func noteRemoval(of service: Service, level: Int, in transaction: inout Transaction) throws {}
+    package func noteRemoval(of service: Service, in transaction: inout Transaction) throws {}
 }
 
 /// The parts of a manager that the loops of one term of leadership work with.

@@ -14,17 +14,11 @@ extension Manager {
     /// Writes a change of the registry's names for a node, which must be a manager. A manifest is copied to other nodes first.
     ///
     /// - Returns: the state that has it.
-    /// - Throws: `HTTPError` 503 on a manager that does not lead, or beside one of an earlier version; 504 while the copies
-    ///   are still being made.
+    /// - Throws: `HTTPError` 503 on a manager that does not lead; 504 while the copies are still being made.
     public func change(_ change: RepositoryChange, by nodeID: String) async throws -> RepositoryState {
         guard let dispatcher else { throw HTTPError.notLeading }
         guard store.snapshot.get(Node.self, nodeID)?.spec.role == .manager else {
             throw HTTPError(.forbidden, "only managers can change the registry")
-        }
-        guard await commandLevel() >= CommandLevel.workloads else {
-            throw HTTPError(
-                .serviceUnavailable, "not all managers support the registry yet. Upgrade clusterd on all managers first"
-            )
         }
         if case .put(let manifest, let repository, let tag) = change {
             // The tag moves only after the copies are made. Until then it leads to the former image, which has its copies.

@@ -269,9 +269,6 @@ extension Manager: ClusterOperations {
         try await anonymous.wait(for: policy, in: store.snapshot, clock: clock)
     }
 
-    /// The lowest level of the managers.
-    public func commandLevel() async -> Int { await members.commandLevel() }
-
     /// Present usage of nodes and tasks; empty if this manager does not lead.
     public var usage: UsageFigures { dispatcher?.usage.figures ?? UsageFigures() }
 

@@ -62,7 +62,7 @@ package struct ReleaseFeature: LeaderFeature {
         try StackKeyRules.check(service.spec, after: former?.spec, in: view)
     }
 
-    package func noteRemoval(of service: Service, level: Int, in transaction: inout Transaction) throws {
-        try transaction.noteRemoval(of: service, marks: level >= CommandLevel.variableUse)
+    package func noteRemoval(of service: Service, in transaction: inout Transaction) throws {
+        try transaction.noteRemoval(of: service)
     }
 }

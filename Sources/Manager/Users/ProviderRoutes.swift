@@ -41,7 +41,6 @@ enum ProviderRoutes {
     private static func update(by changes: LoginProvider.Settings, _ api: ClusterAPI) async throws
         -> LoginProvider.Detail
     {
-        try api.requireUsers()
         let former = api.snapshot.providerSettings
         let settings = try checked(merging(changes, into: former))
         // Rules can be changed while the provider is down.

@@ -24,10 +24,6 @@ enum SessionRoutes {
 
     private static func open(_ request: HTTPRequest, _ api: ClusterAPI) async throws -> TokenSession.Proof {
         let (id, proof) = try await proof(in: request)
-        guard api.proposer.reaches(level: CommandLevel.sessions) else {
-            throw HTTPError(
-                .notImplemented, "not all managers support logins yet. Upgrade clusterd on all managers first")
-        }
         return try await api.update { transaction in
             guard let token = transaction.get(AccessToken.self, id), token.isProved(by: proof, now: transaction.now)
             else {

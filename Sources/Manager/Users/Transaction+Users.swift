@@ -78,12 +78,3 @@ extension Snapshot {
         UserDetail(user, roles: get(AccessToken.self, user.id)?.roles ?? [], at: now)
     }
 }
-
-extension ClusterAPI {
-    /// - Throws: `HTTPError` 503 while a manager is too old for users.
-    func requireUsers() throws {
-        guard !proposer.reaches(level: CommandLevel.users) else { return }
-        throw HTTPError(
-            .serviceUnavailable, "not all managers support users yet. Upgrade clusterd on all managers first")
-    }
-}

@@ -49,7 +49,6 @@ enum UserRoutes {
     }
 
     private static func add(_ request: UserRequest, _ api: ClusterAPI) async throws -> UserDetail {
-        try api.requireUsers()
         let name = request.name ?? ""
         guard (1...Limits.nameBytes).contains(name.utf8.count), name.utf8.first?.isAlphanumeric == true,
             name.utf8.allSatisfy({ $0.isAlphanumeric || "-._".utf8.contains($0) }), name == name.lowercased(),

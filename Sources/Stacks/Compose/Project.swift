@@ -43,7 +43,7 @@ public struct Project: Sendable {
         public var service: String?
         /// Instead of `.env` beside the first file.
         public var environmentFiles: [String] = []
-        /// True reads one of `stagingFiles` beside the first file, after all others. Needs `CommandLevel.staging`, as does the next.
+        /// True reads one of `stagingFiles` beside the first file, after all others.
         public var isStaging: Bool?
         /// True leaves out the env files that neither `environmentFiles` nor the staging file names, apart from `COMPOSE_*` in
         /// `.env`. They may have the passwords of production. `ProjectSources.variablesInPlaceOf` replaces them.

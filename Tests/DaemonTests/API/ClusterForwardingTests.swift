@@ -103,33 +103,6 @@ extension HTTPResponse {
         #expect(try await read.text() == "twice")
     }
 
-    @Test(arguments: [([], ""), (["host1"], ", or upgrade clusterd on host1 first if the setting is new")])
-    func theRefusalOfAnUnknownFieldNamesOlderManagers(older: [String], advice: String) async throws {
-        let loop = try EventLoop(name: "test-forwarding", time: HandClock())
-        defer { loop.stop() }
-        let refusal = "Pin is not supported yet. Leave it out"
-        let leader = HTTPClient(host: "leader", loop: loop) {
-            let (near, far) = try SocketStream.pair(loop: loop)
-            Task {
-                let body = #"{"message":"\#(refusal)"}"#
-                _ = try await far.read(upTo: 1000)
-                try await far.write(
-                    Array("HTTP/1.1 501 Not Implemented\r\nContent-Length: \(body.utf8.count)\r\n\r\n\(body)".utf8))
-                _ = try await far.read(upTo: 1000)
-            }
-            return near
-        }
-        let forwarding = ClusterForwarding(time: HandClock(), olderManagers: { older }, authority: { .leader(leader) })
-        let message: String?
-        do {
-            let response = try await forwarding.respond(to: HTTPRequest(.post, "/services"))
-            message = try await response.decode([String: String].self)["message"]
-        } catch let error as HTTPError {
-            message = error.message
-        }
-        #expect(message == refusal + advice)
-    }
-
     @Test(arguments: ["/v1.23/info", "/v1.99/info", "/v0.1/_ping", "/v2.0/info", "/v-1.5/x"])
     func versionsThatAreNotSpokenAreRefused(path: String) {
         let error = #expect(throws: HTTPError.self) { try EngineAPIRoutes.checkVersion(path) }

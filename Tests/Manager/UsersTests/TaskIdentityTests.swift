@@ -21,7 +21,6 @@ import Testing
     init() async throws {
         let cluster = try await TestCluster()
         self.cluster = cluster
-        cluster.members.set(level: CommandLevel.current)
         var api = ClusterAPI(store: cluster.store, proposer: cluster.proposer, operations: cluster.members) {
             cluster.time.wall
         }

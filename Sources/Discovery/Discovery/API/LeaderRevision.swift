@@ -46,7 +46,7 @@ public struct LeaderRevision: Sendable {
             if answer.status.isSuccess {
                 guard let revision = UInt64(text) else {
                     throw HTTPError(
-                        .badGateway, "the leader does not report its revision. Upgrade clusterd on the leader")
+                        .badGateway, "the leader has sent an invalid revision")
                 }
                 return revision
             }

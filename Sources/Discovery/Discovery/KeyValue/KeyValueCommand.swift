@@ -7,9 +7,6 @@ enum KeyWriting {
     case first
     /// The key stays as it is, index included, as in Consul.
     case keepingUnchanged
-
-    /// The `CommandLevel` of the managers that know it.
-    var level: Int { self == .first ? CommandLevel.first : CommandLevel.unchangedKeys }
 }
 
 /// The kinds `kv` and `kv-2`: one change of one key, or of all that begin so.
@@ -57,8 +54,6 @@ public struct KeyValueCommand: CommandKind {
 
     private let writing: KeyWriting
     public var name: String { writing == .first ? Self.names.first : Self.names.current }
-    public var level: Int { writing.level }
-    public var former: String? { writing == .first ? nil : Self.names.first }
 
     public init() { self.init(.keepingUnchanged) }
 

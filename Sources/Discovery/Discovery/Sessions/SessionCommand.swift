@@ -2,8 +2,8 @@ internal import Platform
 public import Store
 
 /// The kind `session`: a session begins, sessions end, or delays of locks do. Who decides that it is time is the leader; the
-/// state knows no clock. The kind `session-2` is the same for sessions that depend on checks beside their node's health: leaders
-/// of former versions would not end them. The kind `session-3` creates the session of a task.
+/// state knows no clock. The kind `session-2` is the same for sessions that depend on checks beside their node's health.
+/// The kind `session-3` creates the session of a task.
 ///
 /// `format u8, operation u8`, then for `create` a session's row, for `destroy` `count u16` and ids, for `endDelays` `count u16`
 /// and pairs of key and revision.
@@ -32,14 +32,13 @@ public struct SessionCommand: CommandKind {
     private static let names = (first: "session", withChecks: "session-2", ofTask: "session-3")
 
     public let name: String
-    public let level: Int
 
-    public init() { (name, level) = (Self.names.first, CommandLevel.first) }
+    public init() { name = Self.names.first }
 
-    private init(name: String, level: Int) { (self.name, self.level) = (name, level) }
+    private init(name: String) { self.name = name }
 
-    static let withChecks = SessionCommand(name: names.withChecks, level: CommandLevel.workloads)
-    static let ofTask = SessionCommand(name: names.ofTask, level: CommandLevel.taskDiscovery)
+    static let withChecks = SessionCommand(name: names.withChecks)
+    static let ofTask = SessionCommand(name: names.ofTask)
 
     static func create(_ session: KeySession) -> Command {
         var writer = begin(.create)

@@ -47,7 +47,6 @@ public struct CatalogTransactionCommand: CommandKind {
     }
 
     public let name = Self.kind
-    public let level = CommandLevel.workloads
 
     public init() {}
 

@@ -11,8 +11,6 @@ public struct TransactionCommand: CommandKind {
 
     private let writing: KeyWriting
     public var name: String { writing == .first ? Self.names.first : Self.names.current }
-    public var level: Int { writing.level }
-    public var former: String? { writing == .first ? nil : Self.names.first }
 
     public init() { self.init(.keepingUnchanged) }
 

@@ -32,7 +32,6 @@ struct DrillLoop: Sendable {
             let snapshot = store.snapshot
             let isBusy = snapshot.contains(Drill.self) { !$0.hasEnded }
             guard isBusy || running.count > 0 || snapshot.backupConfiguration != nil else { return nil }
-            guard proposer.reaches(level: CommandLevel.folders) else { return Limits.fullInterval }
             let calls = try await round(from: snapshot)
             running.cancel { !calls.contains($0) }
             for call in calls { running.start(call) { await repeatedly(call) } }

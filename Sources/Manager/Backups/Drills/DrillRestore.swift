@@ -97,9 +97,6 @@ enum DrillRestore {
             var load = DisplacementPass.loadOfStaying(on: node, context, snapshot)
             for task in drill.sites.filter({ $0.nodeIDs.last == node.id }).flatMap(tasks) { load.add(task) }
             var objection = site.backups.isEmpty || node.has(.restic) ? nil : "it lacks the package restic"
-            if !node.reaches(dispatchLevel: site.loads == nil ? DispatchLevel.folders : DispatchLevel.dumpLoads) {
-                objection = "it runs an earlier version of clusterd"
-            }
             for task in tasks(site) where objection == nil {
                 objection = Scheduler.objection(to: task, on: load)
                 load.add(task)

@@ -11,7 +11,6 @@ enum DrillRoutes {
     static func register(in leader: inout LeaderRoutes) {
         let write = RouteRights.write(.volume, .byLabels, reach: .never)
         leader.get("/cluster/drills", .read(.volume, .byLabels)) { api, request in
-            try checkLevel(api)
             let view = try api.view(for: request)
             let shown = view.snapshot.drills.filter {
                 view.policy?.allows(.read, .volume) != false || view.showsServices(of: $0.stack)
@@ -19,7 +18,6 @@ enum DrillRoutes {
             return try .json(shown.map(DrillSummary.init))
         }
         leader.post("/cluster/drills", write) { api, request in
-            try checkLevel(api)
             let body = try await request.decode(DrillRequest.self)
             try checkRight(toDrillsOf: body.stack, try api.view(for: request))
             let drills = try await api.update { try DrillRules.begin(body, in: &$0, newID: newID) }
@@ -32,12 +30,11 @@ enum DrillRoutes {
             return HTTPResponse(.noContent)
         }
         leader.post("/cluster/stack-copies", .write(.service, .byLabels, reach: .possible)) { api, request in
-            try checkLevel(api)
             let body = try await request.decode(DrillRequest.self)
             let drill = try await api.update { transaction in
                 let view = try AccessView(transaction.snapshot, for: request)
                 let isAdministrator = view.policy?.allows(.admin, .service) ?? true
-                if !isAdministrator { try checkRight(toCopy: body, view, api) }
+                if !isAdministrator { try checkRight(toCopy: body, view) }
                 let drill = try DrillRules.beginCopy(body, id: newID(), in: &transaction, features: api.features())
                 guard !isAdministrator else { return drill }
                 let team = transaction.get(StackSettings.self, drill.stack)?.owner?.team
@@ -48,24 +45,13 @@ enum DrillRoutes {
         }
     }
 
-    /// The value of `BackupSettings.hasWeeklyDrills` after a change. New settings have them, and earlier ones keep what they have.
-    static func setting(_ changes: BackupSettings, after former: BackupSettings?, _ api: ClusterAPI) throws -> Bool? {
-        guard let wanted = changes.hasWeeklyDrills else {
-            guard let former else { return api.proposer.reaches(level: CommandLevel.folders) ? true : nil }
-            return former.hasWeeklyDrills
-        }
-        try checkLevel(api)
-        return wanted
-    }
-
     private static func checkRight(toDrillsOf stack: String?, _ view: AccessView) throws(Refusal) {
         if view.policy?.allows(.write, .volume) == false { try view.checkRight(toBackupsOf: stack) }
     }
 
     /// The new stack has the data and the secrets of the old one. So it belongs to that stack, and the caller must have access to both.
-    private static func checkRight(toCopy request: DrillRequest, _ view: AccessView, _ api: ClusterAPI) throws {
+    private static func checkRight(toCopy request: DrillRequest, _ view: AccessView) throws {
         guard let stack = request.stack, let name = request.name else { return }
-        if !api.proposer.reaches(level: CommandLevel.stackOwners) { try view.check(.admin, .service, with: nil) }
         try view.checkRight(toBackupsOf: stack)
         try view.checkName(name, forChildOf: stack)
         try view.checkRight(toDataOf: stack)
@@ -83,10 +69,5 @@ enum DrillRoutes {
             drill.stack + (drill.keptName.map { " as \($0)" } ?? "")
         }.joined(separator: ", ")
         return response
-    }
-
-    private static func checkLevel(_ api: ClusterAPI) throws(HTTPError) {
-        guard !api.proposer.reaches(level: CommandLevel.folders) else { return }
-        throw HTTPError(.notImplemented, "not all managers can run drills yet. Upgrade all managers first")
     }
 }

@@ -8,7 +8,7 @@ import Platform
 import Store
 
 /// `GET /cluster/data`. The query's `stack` narrows the list. Docker has no such route.
-struct DataRoutes: VolumeRecordRoutes {
+struct DataRoutes: Sendable {
     private enum Limits {
         static let nodesAtOnce = 32
         /// A node reads all files that its containers have written.
@@ -19,7 +19,7 @@ struct DataRoutes: VolumeRecordRoutes {
     let request: HTTPRequest
 
     static func register(in leader: inout LeaderRoutes) {
-        leader.get("/cluster/data", .read(.volume, .byLabels)) { try await Self($0, $1).list() }
+        leader.get("/cluster/data", .read(.volume, .byLabels)) { try await Self(api: $0, request: $1).list() }
     }
 
     private func list() async throws -> HTTPResponse {
@@ -31,8 +31,7 @@ struct DataRoutes: VolumeRecordRoutes {
 
     /// The bytes that containers have written to their own files. Those of a node that does not answer in time are missing.
     private func written(on nodeIDs: Set<String>) async -> [String: Int64] {
-        let clients = nodeIDs.sorted().compactMap { api.snapshot.get(Node.self, $0) }.filter(\.reportsFolders)
-            .compactMap { api.client(of: $0, having: .containerCalls) }
+        let clients = nodeIDs.sorted().compactMap { api.snapshot.get(Node.self, $0) }.compactMap(api.client)
         return await withTaskGroup(of: [String: Int64]?.self) { [time = api.clock] tasks in
             var written: [String: Int64] = [:]
             for (number, client) in clients.enumerated() {

@@ -127,11 +127,6 @@ package struct RestoreLoads {
             guard let (index, name) = operation(for: place), operations[index].loads?.last?.slot != database.slot
             else { continue }
             let nodeID = operations[index].targetID
-            guard snapshot.read(Node.self, nodeID, { $0.reaches(dispatchLevel: DispatchLevel.dumpLoads) }) == true
-            else {
-                throw Refusal(
-                    .invalid, "\(snapshot.hostname(of: nodeID)) cannot load a dump. Upgrade clusterd there first")
-            }
             var load = database.load(storedOn: name)
             if let earlier = pendingLoad(of: database, on: nodeID) {
                 load.followsUnfinishedLoad = earlier.hasReplacedData ? true : nil

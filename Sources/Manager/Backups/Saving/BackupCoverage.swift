@@ -13,8 +13,6 @@ package enum BackupCoverage: Equatable {
         case share
         /// A folder that exceeds `BackupSelection.folderSizeLimit`, has no backup yet, and waits for a label.
         case largeFolder
-        /// A folder on a node of an earlier version.
-        case earlierVersion
         /// It waits to be restored after the restore of the cluster.
         case notRestored
 
@@ -23,7 +21,6 @@ package enum BackupCoverage: Equatable {
             case .driver(let name): "the driver \(name) stores its data"
             case .share: "it mounts a share or a device"
             case .largeFolder: "it has more than \(BackupSelection.folderSizeLimit / 1_000_000_000) GB"
-            case .earlierVersion: "its node runs an earlier version of clusterd"
             case .notRestored: "it is not restored yet"
             }
         }
@@ -54,7 +51,6 @@ extension BackupSelection {
         guard includes(record) else { return .excluded }
         if record.awaitedBackup != nil { return .leftOut(.notRestored) }
         guard record.volume.isFolder else { return .saved }
-        if snapshot.read(Node.self, record.nodeID, \.reportsFolders) == false { return .leftOut(.earlierVersion) }
         guard record.volume.size ?? 0 > Self.folderSizeLimit, hasSizeLimit(record) else { return .saved }
         // The slot of a removed service stays bound, but no service is left that could get the label.
         return services.uses(of: record).isEmpty ? .noData : .leftOut(.largeFolder)
@@ -94,8 +90,7 @@ extension BackupSelection {
         let candidates = snapshot.all(ClusterVolume.self) { record in
             guard record.volume.isFolder else { return record.volume.mounting != nil }
             return record.volume.mounting == nil && record.awaitedBackup == nil
-                && (record.volume.size ?? 0 > folderSizeLimit
-                    || snapshot.read(Node.self, record.nodeID, \.reportsFolders) == false)
+                && record.volume.size ?? 0 > folderSizeLimit
         }
         guard !candidates.isEmpty || snapshot.count(CSIVolume.self) > 0 else { return [] }
         return BackupSelection(snapshot).messages(for: candidates)
@@ -131,7 +126,7 @@ extension BackupSelection {
         return switch reason {
         case .driver, .share: "\(fact). Save it in another way, and give \(service) the label \(exclusion)"
         case .largeFolder: "\(fact). Give \(service) the label \(BackupLabel.include)=true to save it, or \(exclusion)"
-        case .earlierVersion, .notRestored: fact
+        case .notRestored: fact
         }
     }
 }

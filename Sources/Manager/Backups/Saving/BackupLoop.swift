@@ -188,7 +188,6 @@ public actor BackupLoop {
             $0.failures = Array(failures.prefix(Limits.failures))
             $0.leftOut = leftOut.isEmpty ? nil : Array(leftOut)
             $0.foreignBackupID = ownership.recentForeignBackupID
-            guard proposer.reaches(level: CommandLevel.stackOwners) else { return }
             $0.stacks = snapshot.stackNames.filter { snapshot.get(StackSettings.self, $0)?.preview == nil }
         }
         let notes = [
@@ -309,9 +308,6 @@ public actor BackupLoop {
             let group = selection.remaining(of: planned)
             guard !group.isEmpty else { return }
             guard let node = store.snapshot.get(Node.self, nodeID), store.snapshot.isUp(nodeID) else { throw down }
-            guard node.takesVolumeOrders, node.reportsFolders || !group.contains(where: \.volume.isFolder) else {
-                throw Refusal(.invalid, "the node runs an earlier version of clusterd")
-            }
             let request = try selection.request(
                 for: group, in: progress.backup, only: progress.namedID(in: selection.snapshot), stored: stored)
             let volumes = try await withThrowingTaskGroup(of: [SavedVolume].self) { tasks in

@@ -135,19 +135,12 @@ struct BackupProgress {
     }
 
     func failures(_ selection: BackupSelection) -> [ClusterBackup.Failure] {
-        let snapshot = selection.snapshot
-        // Such a node may have any volume.
-        let earlier = snapshot.all(Node.self) {
-            backup.isWhole && !$0.takesVolumeOrders && ($0.status.state == .ready || $0.status.isDoubted)
-        }
-        var failures = earlier.map {
-            ClusterBackup.Failure("the volumes of \($0.description.hostname): it runs an earlier version of clusterd")
-        }
+        var failures: [ClusterBackup.Failure] = []
         for group in wantedGroups(selection) {
             let lacking = missing(in: group, selection).filter {
                 names.contains($0.volume.name) || $0.slots.contains(where: slots.contains)
             }
-            guard let first = lacking.first, !earlier.contains(where: { $0.id == first.nodeID }) else { continue }
+            guard let first = lacking.first else { continue }
             let reason =
                 lacking.compactMap { failed[$0.id]?.reason }.first ?? "it was moved or replaced during the backup"
             let message = "\(VolumeWait.names(lacking)) on \(first.hostname): \(reason)"

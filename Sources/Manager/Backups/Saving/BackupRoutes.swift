@@ -8,7 +8,7 @@ import Platform
 import Store
 
 /// `/cluster/backups` and `/cluster/volume-backups`. Docker has no such routes.
-struct BackupRoutes: VolumeRecordRoutes {
+struct BackupRoutes: Sendable {
     private static let auditedCharacters = 1_000
 
     let api: ClusterAPI
@@ -17,24 +17,28 @@ struct BackupRoutes: VolumeRecordRoutes {
     static func register(in leader: inout LeaderRoutes) {
         let all = RouteRights.write(.volume, .all, reach: .never)
         let own = RouteRights.write(.volume, .byLabels, reach: .never)
-        leader.get("/cluster/backups", .read(.volume, .byLabels)) { try await Self($0, $1).list() }
-        leader.post("/cluster/backups", own) { try await Self($0, $1).begin() }
-        leader.post("/cluster/backups/update", .admin(.cluster, .all)) { try await Self($0, $1).update() }
-        leader.post("/cluster/backups/{id}/verify", all) { try await Self($0, $1).verifyState() }
-        leader.post("/cluster/backups/{id}/pin", all) { try await Self($0, $1).pin(as: $1.query["name"] ?? "") }
-        leader.delete("/cluster/backups/{id}/pin", all) { try await Self($0, $1).pin(as: nil) }
-        leader.post("/cluster/volume-backups/undo", own) { try await Self($0, $1).undo() }
-        leader.get("/cluster/volume-backups", .read(.volume, .byLabels)) { try Self($0, $1).listVolumes() }
-        leader.post("/cluster/volume-backups/{id}/verify", own) { try await Self($0, $1).verifyVolume() }
+        leader.get("/cluster/backups", .read(.volume, .byLabels)) { try await Self(api: $0, request: $1).list() }
+        leader.post("/cluster/backups", own) { try await Self(api: $0, request: $1).begin() }
+        leader.post("/cluster/backups/update", .admin(.cluster, .all)) { try await Self(api: $0, request: $1).update() }
+        leader.post("/cluster/backups/{id}/verify", all) { try await Self(api: $0, request: $1).verifyState() }
+        leader.post("/cluster/backups/{id}/pin", all) {
+            try await Self(api: $0, request: $1).pin(as: $1.query["name"] ?? "")
+        }
+        leader.delete("/cluster/backups/{id}/pin", all) { try await Self(api: $0, request: $1).pin(as: nil) }
+        leader.post("/cluster/volume-backups/undo", own) { try await Self(api: $0, request: $1).undo() }
+        leader.get("/cluster/volume-backups", .read(.volume, .byLabels)) {
+            try Self(api: $0, request: $1).listVolumes()
+        }
+        leader.post("/cluster/volume-backups/{id}/verify", own) { try await Self(api: $0, request: $1).verifyVolume() }
         leader.post("/cluster/volume-backups/{id}/restore", .write(.volume, .byLabels, reach: .never)) {
-            try await Self($0, $1).restore()
+            try await Self(api: $0, request: $1).restore()
         }
         leader.post("/cluster/volume-backups/restore", .write(.volume, .byLabels, reach: .never)) {
-            try await Self($0, $1).restoreAll()
+            try await Self(api: $0, request: $1).restoreAll()
         }
         // Whoever may read a volume's files may also change them, as with the files of a container.
         leader.get("/cluster/volume-backups/{id}/file", .write(.volume, .byLabels, reach: .never)) {
-            try await Self($0, $1).download()
+            try await Self(api: $0, request: $1).download()
         }
     }
 
@@ -103,7 +107,6 @@ struct BackupRoutes: VolumeRecordRoutes {
             }
             let backup = try BackupLoop.begin(in: &transaction, volumeID: record?.id, stack: stack)
             guard let name = request.query["pin"] else { return backup }
-            try checkLevel(for: "pinned backups")
             guard rules.view.policy?.allows(.write, .volume) != false else {
                 throw Refusal(.forbidden, "Permission denied: pinning a backup needs write permission on all volumes")
             }
@@ -114,21 +117,14 @@ struct BackupRoutes: VolumeRecordRoutes {
 
     /// - Parameter name: nil removes the pin.
     private func pin(as name: String?) async throws -> HTTPResponse {
-        try checkLevel(for: "pinned backups")
         let backup = try await api.update { transaction in
             try transaction.pin(try transaction.snapshot.completeBackup(try request.capture("id")), as: name)
         }
         return try .json(BackupListing.Entry(backup, saved: []))
     }
 
-    private func checkLevel(for feature: String) throws(HTTPError) {
-        guard !api.proposer.reaches(level: CommandLevel.pinsAndUndo) else { return }
-        throw HTTPError(.notImplemented, "not all managers support \(feature) yet. Upgrade all managers first")
-    }
-
     /// Undoes the last restore of the query's `volume`, `stack` or `service`, or the last one of all.
     private func undo() async throws -> HTTPResponse {
-        try checkLevel(for: "undoing a restore")
         let body = try await request.decode(OperationRequest.self)
         let plan = try await api.update { transaction in
             let rules = OperationRules(view: try AccessView(transaction.snapshot, for: request), now: transaction.now)

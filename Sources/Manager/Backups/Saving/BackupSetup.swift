@@ -27,7 +27,8 @@ struct BackupSetup {
         let former = api.snapshot.backupConfiguration
         var next = former ?? BackupConfiguration(createdAt: api.now())
         next.settings = try next.settings.updated(by: changes, at: api.now())
-        next.settings.hasWeeklyDrills = try DrillRoutes.setting(changes, after: former?.settings, api)
+        next.settings.hasWeeklyDrills =
+            changes.hasWeeklyDrills ?? (former == nil ? true : former?.settings.hasWeeklyDrills)
         let (old, new) = (former?.settings ?? BackupSettings(), next.settings)
         let isNewTarget = old.target?.url != new.target?.url
         var stored: [StoredSnapshot] = []
@@ -82,10 +83,6 @@ struct BackupSetup {
 
     private func checkStacks(of changes: BackupSettings) throws(Refusal) {
         guard let plans = changes.stacks else { return }
-        guard api.proposer.reaches(level: CommandLevel.stackBackups) else {
-            throw Refusal(
-                .invalid, "not all managers know the backup settings of stacks yet. Upgrade all managers first")
-        }
         let known = api.snapshot.stackNames + (api.snapshot.backupConfiguration?.settings.stacks ?? [:]).keys
         if let name = plans.keys.sorted().first(where: { !known.contains($0) }) {
             throw Refusal(.notFound, "there is no stack \(name.prefix(200)). 'clusterctl stack ls' lists them")
@@ -97,7 +94,7 @@ struct BackupSetup {
         let (snapshot, storage) = (api.snapshot, storage)
         let owners = Set(BackupSelection(snapshot).volumes.map(\.nodeID)).subtracting([storage.nodeID])
         let nodes = snapshot.all(Node.self) {
-            owners.contains($0.id) && $0.status.state == .ready && $0.takesVolumeOrders
+            owners.contains($0.id) && $0.status.state == .ready
         }
         return await withTaskGroup(of: String?.self) { tasks in
             for node in nodes.prefix(Self.triedWorkers) {
@@ -128,14 +125,6 @@ struct BackupSetup {
         do {
             guard target?.isFolder == false else {
                 throw Refusal(.invalid, "they mount a shared directory themselves. Use an S3 or SFTP target")
-            }
-            let earlier = api.snapshot.all(Node.self) {
-                !$0.status.hasLeft && !$0.reaches(dispatchLevel: DispatchLevel.backupGateway)
-            }
-            guard earlier.isEmpty, api.proposer.reaches(level: CommandLevel.folders) else {
-                throw Refusal(
-                    .invalid,
-                    "\(earlier.first?.description.hostname ?? "a manager") runs an earlier version. Upgrade all nodes")
             }
             var trial = Transaction(api.snapshot, at: api.now())
             try trial.put(next)

@@ -79,7 +79,7 @@ struct RestoreTargets {
             mounts.contains(where: { $0.mount.readOnly != true }), !moved.saved.isEmpty, !moved.current.isEmpty,
             !FolderPath.overlap("/" + moved.saved, "/" + moved.current),
             let record = view.snapshot.volume(row.volume.name, on: nodeID), record.state == .present,
-            restoresSubpaths(record)
+            record.volume.folderKind != .file
         else { return nil }
         return moved
     }
@@ -131,7 +131,7 @@ struct RestoreTargets {
         let mount = task.spec.containerSpec?.mounts?.first { $0.target == path }
         let subpaths = VolumeOperation.Subpaths(saved: saved?[path] ?? "", current: mount?.subpath ?? "")
         if subpaths.saved.isEmpty, subpaths.current.isEmpty { return whole }
-        guard saved != nil, mount?.readOnly != true, restoresSubpaths(record) else { return nil }
+        guard saved != nil, mount?.readOnly != true, record.volume.folderKind != .file else { return nil }
         return Target(record: record, subpaths: subpaths)
     }
 
@@ -154,15 +154,6 @@ struct RestoreTargets {
             users.append((task, snapshot.volumes(boundTo: slot)))
         }
         return users
-    }
-
-    /// An earlier leader would drop the subpaths from the operation, and an earlier node would ignore them.
-    private func restoresSubpaths(_ record: ClusterVolume) -> Bool {
-        record.volume.folderKind != .file
-            && !view.snapshot.contains(Node.self) {
-                ($0.id == record.nodeID || $0.currentRole == .manager)
-                    && !$0.reaches(dispatchLevel: DispatchLevel.subpathRestores)
-            }
     }
 
     private func includes(_ service: Service) -> Bool {

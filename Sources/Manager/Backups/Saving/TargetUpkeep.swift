@@ -20,7 +20,7 @@ struct TargetUpkeep: Sendable {
         guard try await storage.hasLocks(repository) else { return }
         let writers = repository.name == .volumes ? Set(BackupSelection(store.snapshot).volumes.map(\.nodeID)) : []
         let users = store.snapshot.all(Node.self) {
-            $0.status.state == .ready && $0.takesVolumeOrders && ($0.currentRole == .manager || writers.contains($0.id))
+            $0.status.state == .ready && ($0.currentRole == .manager || writers.contains($0.id))
         }
         await withDiscardingTaskGroup { [storage, store] tasks in
             // A lock that stays is named in the next error of restic.

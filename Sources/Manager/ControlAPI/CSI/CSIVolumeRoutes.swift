@@ -7,7 +7,7 @@ import Platform
 import Store
 
 /// `/cluster/csi-volumes`: the changes that managers forward here from Docker's `/volumes`, and the release of a lost node's claim.
-struct CSIVolumeRoutes: VolumeRecordRoutes {
+struct CSIVolumeRoutes: Sendable {
     /// The body of `PUT /volumes/{name}`.
     private struct Update: Decodable {
         let spec: CSIVolumeSpec?
@@ -22,11 +22,11 @@ struct CSIVolumeRoutes: VolumeRecordRoutes {
 
     static func register(in leader: inout LeaderRoutes) {
         let (admin, write) = (RouteRights.admin(.volume, .all), RouteRights.write(.volume, .all, reach: .never))
-        leader.post("/cluster/csi-volumes", admin.auditingName) { try await Self($0, $1).create() }
-        leader.post("/cluster/csi-volumes/{name}/update", write) { try await Self($0, $1).update() }
-        leader.post("/cluster/csi-volumes/{name}/detach", write) { try await Self($0, $1).detach() }
+        leader.post("/cluster/csi-volumes", admin.auditingName) { try await Self(api: $0, request: $1).create() }
+        leader.post("/cluster/csi-volumes/{name}/update", write) { try await Self(api: $0, request: $1).update() }
+        leader.post("/cluster/csi-volumes/{name}/detach", write) { try await Self(api: $0, request: $1).detach() }
         leader.delete("/cluster/csi-volumes/{name}", .write(.volume, .byLabels, reach: .never)) {
-            try await Self($0, $1).remove()
+            try await Self(api: $0, request: $1).remove()
         }
     }
 

@@ -43,7 +43,7 @@ struct AuditRoute: Sendable {
     }
 
     private func ask(_ node: Node) async throws -> [AuditListing.Entry]? {
-        guard let client = api.client(of: node, having: .history) else { return nil }
+        guard let client = api.client(of: node) else { return nil }
         return try await withTimeLimit(Limits.answer, on: api.clock) {
             try await client.callNode(.get, AuditListing.nodePath, json: nil).decode([AuditListing.Entry].self)
         }

@@ -56,13 +56,10 @@ struct ClientCertificateRoutes: Sendable {
         } catch {
             throw HTTPError(.badRequest, "\(error)")
         }
-        // Where a manager knows nothing of them yet, it is issued all the same: its serial number can be taken back later.
-        if await api.operations.commandLevel() >= CommandLevel.clientCertificates {
-            try await note(
-                ClientCertificate(
-                    id: certificate.serial, createdAt: now, name: wish.name, role: wish.role,
-                    issuer: Digest.base36(authority.root.digest), expiresAt: certificate.notAfter))
-        }
+        try await note(
+            ClientCertificate(
+                id: certificate.serial, createdAt: now, name: wish.name, role: wish.role,
+                issuer: Digest.base36(authority.root.digest), expiresAt: certificate.notAfter))
         return ClientCertificateAnswer(
             certificate: String(decoding: certificate.pem, as: UTF8.self),
             roots: try CertificatePolicy.roots(in: snapshot))
@@ -83,7 +80,7 @@ struct ClientCertificateRoutes: Sendable {
 
     /// By serial number, by name (all that are for it), or by the beginning of a serial number.
     ///
-    /// - Parameter alsoUnknown: also one that the cluster does not know to have issued, as former versions did.
+    /// - Parameter alsoUnknown: also one that the cluster does not know to have issued.
     private func revoke(_ reference: String, alsoUnknown: Bool) async throws -> ClientCertificateRevocation {
         try await api.update { transaction in
             Self.forget(in: &transaction)

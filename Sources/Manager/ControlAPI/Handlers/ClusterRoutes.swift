@@ -93,7 +93,6 @@ struct ClusterRoutes: Sendable {
         let spec = try await request.decode(ClusterSpec.self)
         let raft = try spec.raft?.kept(beside: api.operations.consensus)
         let rotatesKey = query.flag("rotateManagerUnlockKey")
-        if spec.encryptionConfig?.autoLockManagers == true || rotatesKey { try await checkLevel() }
         try await api.update { transaction in
             var (cluster, secrets) = try Self.objects(transaction.snapshot)
             try api.check(cluster, isAt: seen)
@@ -112,7 +111,6 @@ struct ClusterRoutes: Sendable {
             try transaction.put(cluster)
             try Autolock.apply(
                 cluster.spec, isRotating: rotatesKey, offered: request.headers[UnlockKey.field], to: &secrets)
-            if !api.proposer.reaches(level: CommandLevel.unreadUnlockKeys) { secrets.isUnlockKeyUnread = nil }
             if query.flag("rotateWorkerToken") {
                 secrets.joinTokens.worker = try Self.rotated(secrets.joinTokens.worker)
             }
@@ -135,14 +133,6 @@ struct ClusterRoutes: Sendable {
         let known = [secrets.rootCertificate, secrets.rotation?.certificate]
         // Clients may send again what they have sent.
         return isCounted || !known.contains(String(decoding: next.root.pem, as: UTF8.self)) ? next : nil
-    }
-
-    /// Every manager must know what it is told.
-    private func checkLevel() async throws {
-        guard await api.operations.commandLevel() >= CommandLevel.autolock else {
-            throw HTTPError(
-                .serviceUnavailable, "not all managers support autolock yet. Upgrade clusterd on all managers first")
-        }
     }
 
     private static func rotated(_ text: String) throws -> String {

@@ -1,5 +1,5 @@
 import Access
-package import HTTP
+import HTTP
 import Model
 import Planning
 import Platform
@@ -11,7 +11,6 @@ struct ClusterVolumeRoutes: Sendable {
 
     static func register(in leader: inout LeaderRoutes) {
         leader.get("/cluster/volumes", .read(.volume, .byLabels)) { api, request in
-            try Self(api: api).checkLevel()
             let view = try api.view(for: request)
             let (overview, node) = (await api.volumeOverview(), request.query["node"])
             let snapshot = overview.snapshot
@@ -46,7 +45,6 @@ struct ClusterVolumeRoutes: Sendable {
     private func decide(
         _ request: HTTPRequest, _ decision: (inout VolumeChoices, VolumeChoice, AccessView) throws -> [ClusterVolume]
     ) async throws -> HTTPResponse {
-        try checkLevel()
         let choice = try await request.decode(VolumeChoice.self)
         let records = try await api.update { transaction in
             let view = try AccessView(transaction.snapshot, for: request)
@@ -56,11 +54,6 @@ struct ClusterVolumeRoutes: Sendable {
             return records
         }
         return try .json(records.map(await api.volumeOverview().summary))
-    }
-
-    func checkLevel() throws(HTTPError) {
-        guard !api.proposer.reaches(level: CommandLevel.volumes) else { return }
-        throw HTTPError(.notImplemented, "not all managers keep records of volumes yet. Upgrade all managers first")
     }
 
     /// Deletes the records of a removed node. Without `force`, slots stay bound: the host may join again.
@@ -73,17 +66,5 @@ struct ClusterVolumeRoutes: Sendable {
                 return records.count <= Command.writesLimit
             }
         }
-    }
-}
-
-/// Routes that are refused until all managers keep records of volumes.
-package protocol VolumeRecordRoutes: Sendable {
-    init(api: ClusterAPI, request: HTTPRequest)
-}
-
-extension VolumeRecordRoutes {
-    package init(_ api: ClusterAPI, _ request: HTTPRequest) throws {
-        try ClusterVolumeRoutes(api: api).checkLevel()
-        self.init(api: api, request: request)
     }
 }

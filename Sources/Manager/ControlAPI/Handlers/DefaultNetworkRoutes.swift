@@ -31,11 +31,6 @@ struct DefaultNetworkRoutes: Sendable {
     }
 
     private func turn(on isOn: Bool) async throws {
-        guard await api.operations.commandLevel() >= CommandLevel.defaultNetwork else {
-            throw HTTPError(
-                .serviceUnavailable,
-                "not all managers support the default network yet. Upgrade clusterd on all managers first")
-        }
         try await api.update { transaction in
             guard var cluster = transaction.snapshot.all(Cluster.self).first else { return }
             cluster.hasDefaultNetwork = isOn ? true : nil

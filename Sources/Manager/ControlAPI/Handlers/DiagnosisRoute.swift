@@ -20,8 +20,8 @@ enum DiagnosisRoute {
     private static func forward(_ request: HTTPRequest, step: String, in api: ClusterAPI) async throws -> HTTPResponse {
         guard step.utf8.allSatisfy(\.isLowercaseLetter) else { throw HTTPError(.notFound, "page not found") }
         let node = try api.view(for: request).findNode(try request.capture("id"))
-        guard let client = api.client(of: node, having: .diagnosis) else {
-            throw HTTPError(.conflict, "node \(node.description.hostname) is down, or has a version before 0.3.0")
+        guard let client = api.client(of: node) else {
+            throw HTTPError(.conflict, "node \(node.description.hostname) is down")
         }
         let body = HTTPBody(try await request.body.collect(upTo: requestLimit))
         let headers: HTTPHeaders = ["Content-Type": "application/json"]

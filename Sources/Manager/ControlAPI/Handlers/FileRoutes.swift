@@ -53,7 +53,7 @@ struct FileRoutes<Kind: FileObjectKind>: Sendable {
     }
 
     private func create(_ given: FileSpec, for request: HTTPRequest) async throws -> String {
-        let spec = try await checkingTemplate(of: given)
+        let spec = try checkingTemplate(of: given)
         try Self.checkName(spec.name)
         let count = spec.data?.bytes.count ?? 0
         guard count > 0, count < FileLimits.dataBytes else {
@@ -72,17 +72,13 @@ struct FileRoutes<Kind: FileObjectKind>: Sendable {
         return id
     }
 
-    private func checkingTemplate(of given: FileSpec) async throws -> FileSpec {
+    private func checkingTemplate(of given: FileSpec) throws -> FileSpec {
         guard let driver = given.templating?.name, !driver.isEmpty else {
             return FileSpec(name: given.name, labels: given.labels, data: given.data?.bytes)
         }
         guard driver == FileTemplate.driver else {
             throw ServiceValidation.invalid(
                 "unknown template driver '\(driver.prefix(80))'. Use \(FileTemplate.driver)")
-        }
-        guard await api.operations.commandLevel() >= CommandLevel.templates else {
-            throw HTTPError(
-                .serviceUnavailable, "not all managers support templates yet. Upgrade clusterd on all managers first")
         }
         do { _ = try FileTemplate(given.data?.bytes ?? [], name: given.name) } catch {
             throw ServiceValidation.invalid(error.description)

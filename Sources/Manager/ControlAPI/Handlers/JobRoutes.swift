@@ -36,14 +36,11 @@ struct JobRoutes: Sendable {
         }
         leader.post("/cluster/jobs/{id}/runs", .write(.service, .byLabels, reach: .possible)) { api, request in
             let (id, given) = (try request.capture("id"), try await request.decode(JobRunRequest.self))
-            try await Self(api: api).checkLevel(for: given)
-            let level = await api.operations.commandLevel()
             let begun = try await api.update { transaction in
                 let rules = api.rules(try AccessView(transaction.snapshot, for: request))
                 let service = try rules.view.find(Service.self, id, for: .write)
                 let (changed, number) = try rules.run(
                     service, with: given.parameters ?? [:], key: given.key, at: transaction.now)
-                try ServiceRoutes.checkLevel(ofLimitIn: changed, level)
                 try transaction.put(changed)
                 return Begun(number: number, id: JobRun.id(number, of: service.id), isNew: changed != service)
             }
@@ -61,16 +58,6 @@ struct JobRoutes: Sendable {
             }
             return HTTPResponse(.noContent)
         }
-    }
-
-    /// A leader of an earlier version would forget the run, or its key.
-    private func checkLevel(for request: JobRunRequest) async throws {
-        let level = await api.operations.commandLevel()
-        // The answer of an earlier manager itself, so that clients need to know only one.
-        if request.key != nil, level < CommandLevel.runKeys { throw RequestJSON.unsupported("Key") }
-        guard level < CommandLevel.workloads else { return }
-        throw HTTPError(
-            .serviceUnavailable, "not all managers can start runs of jobs yet. Upgrade clusterd on all managers first")
     }
 
     private func summary(_ service: Service, _ snapshot: Snapshot) -> JobSummary {

@@ -7,11 +7,6 @@ import Store
 
 /// The rules for overlay networks.
 extension NetworkRequest {
-    /// Whether managers of earlier versions would give addresses that this network keeps back.
-    var keepsAddressesBack: Bool {
-        (ipam?.config ?? []).contains { $0.ipRange?.isEmpty == false || $0.auxiliaryAddresses?.isEmpty == false }
-    }
-
     var isEncrypted: Bool { Network.isEncrypted(options ?? [:]) }
 
     /// Whether its containers get IPv6 addresses as well.

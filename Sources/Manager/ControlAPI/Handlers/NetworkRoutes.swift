@@ -72,7 +72,6 @@ struct NetworkRoutes: Sendable {
 
     private func create(_ requested: NetworkRequest, for request: HTTPRequest) async throws -> Created {
         try requested.check()
-        try requested.check(level: await api.operations.commandLevel())
         let id = Identifier.random()
         try await api.update { transaction in
             let view = try AccessView(transaction.snapshot, for: request)
@@ -172,19 +171,5 @@ private struct NetworkDetail: Encodable {
         var options = network.options
         if let vni = network.vni { options["com.docker.network.driver.overlay.vxlanid_list"] = "\(vni)" }
         try container.encode(options, forKey: .options)
-    }
-}
-
-extension NetworkRequest {
-    /// Refuses what managers of this `CommandLevel` do not support.
-    func check(level: Int) throws(HTTPError) {
-        for (isAsked, needed, feature) in [
-            (keepsAddressesBack, CommandLevel.unchangedKeys, "address ranges and auxiliary addresses"),
-            (isEncrypted, CommandLevel.encryption, "encrypted networks"),
-            (hasIPv6, CommandLevel.ipv6, "overlay networks with IPv6"),
-        ] where isAsked && level < needed {
-            throw HTTPError(
-                .serviceUnavailable, "not all managers support \(feature) yet. Upgrade clusterd on all managers first")
-        }
     }
 }

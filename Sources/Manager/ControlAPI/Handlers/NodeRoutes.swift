@@ -75,10 +75,6 @@ struct NodeRoutes: Sendable {
     private func issueRejoinToken(_ request: HTTPRequest) async throws -> RejoinTokenResponse {
         let reference = try request.capture("id")
         let validity = try await request.decode(RejoinTokenRequest.self).validity.map { Duration.nanoseconds($0) }
-        guard await api.operations.commandLevel() >= CommandLevel.rejoinGrants else {
-            throw HTTPError(
-                .conflict, "not all managers support rejoin tokens. Run 'clusterctl cluster upgrade' first")
-        }
         return try await api.update { transaction in
             let node = try transaction.snapshot.findNode(reference, prefersLive: false)
             return try RejoinPolicy.issue(
@@ -92,7 +88,7 @@ struct NodeRoutes: Sendable {
         let spec = try await request.decode(NodeSpec.self)
         if let name = spec.name, !name.isEmpty { try ServiceValidation.checkName(name) }
         for feature in api.features() { try feature.check(spec) }
-        let (group, level) = (await api.operations.members(), await api.operations.commandLevel())
+        let group = await api.operations.members()
         try await api.update { transaction in
             let view = try AccessView(transaction.snapshot, for: request)
             var node = try view.findNode(reference, for: .write)
@@ -100,7 +96,7 @@ struct NodeRoutes: Sendable {
             if spec.role != node.spec.role {
                 try view.check(.admin, node)
                 switch spec.role {
-                case .manager: try NodeRoleChange.check(promotionOf: node, level: level)
+                case .manager: try NodeRoleChange.check(promotionOf: node, level: ProtocolVersion.oldestAccepted)
                 case .worker:
                     let others = transaction.snapshot.all(Node.self).filter {
                         $0.spec.role == .manager && $0.id != node.id

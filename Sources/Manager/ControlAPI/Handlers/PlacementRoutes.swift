@@ -56,10 +56,6 @@ struct PlacementRoutes: Sendable {
     }
 
     private func change(_ wish: RebalanceRequest) async throws {
-        guard await api.operations.commandLevel() >= CommandLevel.workloads else {
-            throw HTTPError(
-                .serviceUnavailable, "not all managers support rebalancing yet. Upgrade clusterd on all managers first")
-        }
         guard wish.moves?.count ?? 0 <= RebalancePlan.Limits.moves else {
             throw HTTPError(.badRequest, "at most \(RebalancePlan.Limits.moves) tasks can be moved at once")
         }

@@ -49,7 +49,7 @@ enum ServiceCheck {
         let snapshot = api.snapshot
         let empty = Trial(
             transaction: Transaction(snapshot, at: api.now()), tokenID: request.headers[AccessToken.callerField],
-            level: await api.operations.commandLevel(), features: api.features(),
+            features: api.features(),
             sharesRoutes: request.query.flag("shareRoutes"), beforeServices: snapshot)
         // The ports of each service are compared with those of all others.
         return try await runOnThread(named: "service-check") {
@@ -66,7 +66,6 @@ extension ServiceCheck {
         var transaction: Transaction
         /// Nil for a caller who may do everything.
         let tokenID: String?
-        let level: Int
         let features: [any LeaderFeature]
         let sharesRoutes: Bool
         /// The state with all changes but those of `accepted`.
@@ -134,7 +133,6 @@ extension ServiceCheck {
         mutating func create(_ requested: NetworkRequest) throws {
             guard try existing(Network.self, requested.name) == nil else { return }
             try requested.check()
-            try requested.check(level: level)
             try view.check(.write, .network, with: requested.labels)
             let network = try requested.network(id: Identifier.random(), at: transaction.now, in: view)
             try transaction.put(network)
@@ -149,7 +147,6 @@ extension ServiceCheck {
         }
 
         mutating func write(_ given: ServiceSpec) throws {
-            try given.checkFeatures(level: level)
             var spec = try findingFiles(of: given)
             let rules = ServiceRules(view: try view, features: features, takesRoutes: true)
             var service: Service
@@ -166,10 +163,7 @@ extension ServiceCheck {
             } else {
                 service = try rules.create(spec, id: Identifier.random(), at: transaction.now)
             }
-            try ServiceRoutes.checkLevel(ofLimitIn: service, level)
-            if level >= CommandLevel.volumes {
-                try VolumeCheck(service: service, former: former, snapshot: transaction.snapshot).check()
-            }
+            try VolumeCheck(service: service, former: former, snapshot: transaction.snapshot).check()
             // The allocator frees the ports that the service no longer asks for.
             let wanted = service.spec.endpointSpec?.ports ?? []
             service.endpoint.ports?.removeAll { held in !wanted.contains { PublishedPorts.satisfies(held, $0) } }

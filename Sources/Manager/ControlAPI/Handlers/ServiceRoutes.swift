@@ -60,12 +60,12 @@ package struct ServiceRoutes: Sendable {
             try .json(Updated(warnings: try await Self(api: api).update(request)))
         }
         leader.delete("/services/{id}", .write(.service, .byLabels, reach: .never)) { api, request in
-            let (id, level) = (try request.capture("id"), await api.operations.commandLevel())
+            let id = try request.capture("id")
             try await api.update { transaction in
                 let service = try AccessView(transaction.snapshot, for: request).find(Service.self, id, for: .write)
                 try transaction.remove(service)
                 guard request.headers[Self.rolloutField] == nil else { return }
-                for feature in api.features() { try feature.noteRemoval(of: service, level: level, in: &transaction) }
+                for feature in api.features() { try feature.noteRemoval(of: service, in: &transaction) }
             }
             return HTTPResponse(.ok)
         }
@@ -89,7 +89,6 @@ package struct ServiceRoutes: Sendable {
     private func list(_ request: HTTPRequest) throws -> [Service] {
         let filters = try QueryFilters(request, known: ["id", "name", "label", "mode", "runtime"])
         let view = try api.view(for: request)
-        // Not one of the filters, because older managers refuse filters that they do not know.
         let image = request.query["image"]
         if let image, request.query.flag("latest"), view.isWhole {
             return view.snapshot.latestServices(withImage: image).map { $0.shown() }
@@ -174,11 +173,10 @@ package struct ServiceRoutes: Sendable {
     }
 
     private func create(_ given: ServiceSpec, for request: HTTPRequest) async throws -> String {
-        try await checkLevel(of: given)
         let id = Identifier.random()
-        let (image, login) = (await resolvedImage(for: request), await api.login(of: request))
+        let (image, login) = (resolvedImage(for: request), api.login(of: request))
         let architectures = await api.architectures(of: given.pinning(image), for: nil, login)
-        let writer = await ServiceWriter(api, request)
+        let writer = ServiceWriter(request)
         try await api.update { transaction in
             let rules = api.rules(
                 try AccessView(transaction.snapshot, for: request), takesRoutes: request.query.flag("takeRoutes"))
@@ -211,7 +209,7 @@ package struct ServiceRoutes: Sendable {
 
     /// Whether a rollback writes a one-time service that must not run.
     private func restores(_ request: HTTPRequest) -> Bool {
-        request.query.flag("restore") && Self.isRollout(request) && api.proposer.reaches(level: CommandLevel.stackBasis)
+        request.query.flag("restore") && Self.isRollout(request)
     }
 
     /// - Returns: what the user is warned of.
@@ -225,11 +223,10 @@ package struct ServiceRoutes: Sendable {
         case let other?: throw HTTPError(.badRequest, "unrecognized rollback option: \(other)")
         }
         let given = isRollback ? nil : try await spec(of: request)
-        if let given { try await checkLevel(of: given) }
-        let image = isRollback ? nil : await resolvedImage(for: request)
-        let login = await api.login(of: request)
+        let image = isRollback ? nil : resolvedImage(for: request)
+        let login = api.login(of: request)
         let architectures = await api.architectures(of: given?.pinning(image), for: reference, login)
-        let writer = await ServiceWriter(api, request)
+        let writer = ServiceWriter(request)
         // Sent with a number of replicas that is meant, not only repeated.
         let setsReplicas = request.query.flag("scale")
         return try await api.update { transaction in
@@ -263,24 +260,9 @@ package struct ServiceRoutes: Sendable {
         }
     }
 
-    private func checkLevel(of spec: ServiceSpec) async throws {
-        guard !spec.managerFeatures.isEmpty else { return }
-        try spec.checkFeatures(level: await api.operations.commandLevel())
-    }
-
-    /// Refuses a team's named volumes until all managers know `VolumeLimit`. An older leader would start tasks without it.
-    static func checkLevel(ofLimitIn service: Service, _ level: Int) throws {
-        guard level < CommandLevel.volumes, service.volumeLimit?.sources.isEmpty == false else { return }
-        throw HTTPError(
-            .serviceUnavailable,
-            "not all managers support volumes for tokens with labels yet. Upgrade clusterd on all managers first")
-    }
-
     /// The present meaning of a service's image: from the manager that was asked, or else from any node.
-    func resolvedImage(for request: HTTPRequest) async -> PinnedImage? {
-        guard let text = request.headers[PinnedImage.field],
-            await api.operations.commandLevel() >= CommandLevel.imageDigests
-        else { return nil }
+    func resolvedImage(for request: HTTPRequest) -> PinnedImage? {
+        guard let text = request.headers[PinnedImage.field] else { return nil }
         var image = PinnedImage(text)
         image.digest = image.digest ?? api.operations.imageDigest(of: image.name)
         return image.digest == nil ? nil : image

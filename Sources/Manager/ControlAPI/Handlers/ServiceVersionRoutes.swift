@@ -48,7 +48,7 @@ struct ServiceVersionRoutes: Sendable {
         _ body: @Sendable (ServiceRules, Service, Timestamp) throws -> Service
     ) async throws -> [String] {
         let (reference, seen) = (try request.capture("id"), try api.seenVersion(request))
-        let writer = await ServiceWriter(api, request)
+        let writer = ServiceWriter(request)
         return try await api.update { transaction in
             let rules = api.rules(try AccessView(transaction.snapshot, for: request))
             let service = try rules.view.find(Service.self, reference, for: .write)
@@ -102,14 +102,14 @@ struct ServiceVersionRoutes: Sendable {
     /// Plans the tasks of a new service, or of a changed one. Nothing is written.
     private func plan(_ request: HTTPRequest) async throws -> ServicePlan {
         let given = try await request.decode(ServiceSpec.self, upTo: ServiceSpec.byteLimit)
-        let image = await ServiceRoutes(api: api).resolvedImage(for: request)
+        let image = ServiceRoutes(api: api).resolvedImage(for: request)
         let rules = api.rules(try api.view(for: request))
         let now = api.now()
         let former = try request.query["service"].map { try rules.view.find(Service.self, $0, for: .write) }
         let changed =
             try former.map { try rules.change($0, to: given.pinning(image, unlessSameAs: $0.spec)) }
             ?? rules.create(given.pinning(image), id: Identifier.random(), at: now)
-        let architectures = await api.architectures(of: changed.spec, for: former?.id, await api.login(of: request))
+        let architectures = await api.architectures(of: changed.spec, for: former?.id, api.login(of: request))
         let service = changed.noting(architectures, rules.view.snapshot)
         return try await RehearsalBudget.run { budget in
             rules.view.redacting(

@@ -8,12 +8,9 @@ import Store
 struct ServiceWriter {
     /// In a call to the leader: who calls, as the manager knows it that was asked.
     private let author: String?
-    /// The command level that all managers have.
-    private let level: Int
 
-    init(_ api: ClusterAPI, _ request: HTTPRequest) async {
+    init(_ request: HTTPRequest) {
         author = request.headers[CallerName.field]
-        level = await api.operations.commandLevel()
     }
 
     /// - Parameters:
@@ -23,21 +20,16 @@ struct ServiceWriter {
         _ service: Service, after former: Service?, _ reason: String, _ rules: ServiceRules,
         in transaction: inout Transaction
     ) throws {
-        try ServiceRoutes.checkLevel(ofLimitIn: service, level)
         var service = service
-        if level >= CommandLevel.traefikRedirect,
-            TraefikRedirect.begins(
-                for: service, after: former, stack: { service.spec.stack.map(transaction.snapshot.services(of:)) ?? [] }
-            )
-        {
+        if TraefikRedirect.begins(
+            for: service, after: former, stack: { service.spec.stack.map(transaction.snapshot.services(of:)) ?? [] }
+        ) {
             service.redirectsHTTP = true
         }
-        if level >= CommandLevel.stackOwners, let stack = service.spec.stack, stack != former?.spec.stack {
+        if let stack = service.spec.stack, stack != former?.spec.stack {
             try transaction.found(stack: stack, for: rules.view.owner(ofStackWith: service.spec.labels))
         }
         try transaction.put(service)
-        // Managers of earlier versions know no versions of services.
-        guard level >= CommandLevel.workloads else { return }
         let worked = former.map(rules.hasSettled) ?? false
         try VersionHistory.note(service, after: former, by: author, reason, formerWorked: worked, in: &transaction)
     }

@@ -70,14 +70,6 @@ struct TokenRoutes: Sendable {
         else { throw HTTPError(.badRequest, "a token needs either a policy or a role") }
         try request.role?.check()
         try Self.check(policy)
-        let level = request.role == nil ? Self.level(of: policy) : CommandLevel.users
-        if level > CommandLevel.first {
-            guard await api.operations.commandLevel() >= level else {
-                throw HTTPError(
-                    .serviceUnavailable,
-                    "not all managers support such a policy yet. Upgrade clusterd on all managers first")
-            }
-        }
         if let ttl = request.ttl, ttl <= 0 { throw HTTPError(.badRequest, "the TTL of a token must be greater than 0") }
         let isAnonymous = request.name == AccessToken.anonymous
         guard !isAnonymous || request.ttl == nil else {
@@ -103,15 +95,6 @@ struct TokenRoutes: Sendable {
             return token
         }
         return AccessTokenDetail(made, word: isAnonymous ? nil : AccessToken.word(id: id, secret: secret))
-    }
-
-    /// The command level that all managers need. One that does not know a limit would take the rule for one without it.
-    private static func level(of policy: AccessPolicy) -> Int {
-        if policy.require != nil || policy.rules.contains(where: { $0.domains != nil }) {
-            return max(CommandLevel.routes, CommandLevel.isolation)
-        }
-        if policy.namesCatalogOrKeys { return CommandLevel.workloads }
-        return policy.namesLabels ? CommandLevel.labelledPolicies : CommandLevel.first
     }
 
     /// The token `anonymous` closes the discovery port of a worker only once that worker has heard of it.

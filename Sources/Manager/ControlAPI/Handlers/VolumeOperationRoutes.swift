@@ -6,34 +6,37 @@ import Platform
 import Store
 
 /// Moves, promotions and snapshots of volumes. The query's `node` chooses among volumes of one name. Docker has no such routes.
-struct VolumeOperationRoutes: VolumeRecordRoutes {
+struct VolumeOperationRoutes: Sendable {
     let api: ClusterAPI
     let request: HTTPRequest
 
     static func register(in leader: inout LeaderRoutes) {
         let (read, write) = (RouteRights.read(.volume, .byLabels), RouteRights.write(.volume, .byLabels, reach: .never))
-        leader.get("/cluster/volume-operations", read) { try await Self($0, $1).list() }
-        leader.delete("/cluster/volume-operations/{id}", write) { try await Self($0, $1).cancel() }
+        leader.get("/cluster/volume-operations", read) { try await Self(api: $0, request: $1).list() }
+        leader.delete("/cluster/volume-operations/{id}", write) { try await Self(api: $0, request: $1).cancel() }
         leader.post("/cluster/nodes/{id}/move-volumes", .write(.volume, .all, reach: .never)) {
-            try await Self($0, $1).moveAll()
+            try await Self(api: $0, request: $1).moveAll()
         }
-        leader.post("/cluster/volumes/replace", write) { try await Self($0, $1).replace() }
-        leader.post("/cluster/volumes/{name}/move", write) { try await Self($0, $1).move() }
-        leader.post("/cluster/volumes/{name}/promote", write) { try await Self($0, $1).promote() }
-        leader.delete("/cluster/volumes/{name}", write) { try await Self($0, $1).remove() }
+        leader.post("/cluster/volumes/replace", write) { try await Self(api: $0, request: $1).replace() }
+        leader.post("/cluster/volumes/{name}/move", write) { try await Self(api: $0, request: $1).move() }
+        leader.post("/cluster/volumes/{name}/promote", write) { try await Self(api: $0, request: $1).promote() }
+        leader.delete("/cluster/volumes/{name}", write) { try await Self(api: $0, request: $1).remove() }
         leader.post("/cluster/volumes/{name}/clone", .write(.volume, .all, reach: .never)) {
-            try await Self($0, $1).clone()
+            try await Self(api: $0, request: $1).clone()
         }
         leader.get("/cluster/volumes/{name}/snapshots", read) {
-            try await Self($0, $1).relay(["snapshots"], for: .read)
+            try await Self(api: $0, request: $1).relay(["snapshots"], for: .read)
         }
         leader.post("/cluster/volumes/{name}/snapshots", write) { api, request in
-            try await Self(api, request).relay(["snapshots"], body: try await request.decode(SnapshotRequest.self))
+            try await Self(api: api, request: request).relay(
+                ["snapshots"], body: try await request.decode(SnapshotRequest.self))
         }
         leader.delete("/cluster/volumes/{name}/snapshots/{snapshot}", write) {
-            try await Self($0, $1).relay(["snapshots", try $1.capture("snapshot")])
+            try await Self(api: $0, request: $1).relay(["snapshots", try $1.capture("snapshot")])
         }
-        leader.post("/cluster/volumes/{name}/snapshots/{snapshot}/restore", write) { try await Self($0, $1).restore() }
+        leader.post("/cluster/volumes/{name}/snapshots/{snapshot}/restore", write) {
+            try await Self(api: $0, request: $1).restore()
+        }
     }
 
     private func rules(_ snapshot: Snapshot) throws -> OperationRules {
@@ -212,9 +215,6 @@ struct VolumeOperationRoutes: VolumeRecordRoutes {
         guard api.snapshot.isUp(record.nodeID), let client = api.nodeClient?(record.nodeID, record.hostname) else {
             throw HTTPError(
                 .serviceUnavailable, "\(record.hostname), which has the volume \(record.volume.name), is down")
-        }
-        guard api.snapshot.read(Node.self, record.nodeID, \.takesVolumeOrders) == true else {
-            throw Refusal(.unsupported, "\(record.hostname) runs an earlier version of clusterd. Run the command there")
         }
         let target = "/volumes/" + ([record.volume.name] + path).map(PercentCoding.encode).joined(separator: "/")
         return try await client.callNode(method, target, json: body)

@@ -39,9 +39,7 @@ package struct ImageArchitectures: Sendable {
 
     /// - Returns: whether all images are known.
     func round() async throws -> Bool {
-        guard store.snapshot.hasSeveralArchitectures, proposer.reaches(level: CommandLevel.architectures) else {
-            return true
-        }
+        guard store.snapshot.hasSeveralArchitectures else { return true }
         var isComplete = true
         let unknown = store.snapshot.all(Service.self) { $0.lacksArchitectures(of: $0.spec.taskTemplate.image) }
         for (image, services) in Dictionary(grouping: unknown, by: \.spec.taskTemplate.image) {
@@ -78,8 +76,7 @@ extension ClusterAPI {
         of spec: ServiceSpec?, for service: String?, _ login: RegistryCredentials?
     ) async -> [String]? {
         let snapshot = snapshot
-        guard let image = spec?.taskTemplate.image, image.digest != nil, snapshot.hasSeveralArchitectures,
-            await operations.commandLevel() >= CommandLevel.architectures
+        guard let image = spec?.taskTemplate.image, image.digest != nil, snapshot.hasSeveralArchitectures
         else { return nil }
         let former = service.flatMap { snapshot.get(Service.self, $0) ?? snapshot.named(Service.self, $0).first }
         guard former?.lacksArchitectures(of: image) != false else { return nil }

@@ -5,9 +5,9 @@ import Store
 
 extension ClusterAPI {
     /// The login in a request at the registry of a service's image, for nodes that must pull it themselves.
-    func login(of request: HTTPRequest) async -> RegistryCredentials? {
+    func login(of request: HTTPRequest) -> RegistryCredentials? {
         guard let credentials = request.headers["X-Registry-Auth"].flatMap({ RegistryCredentials(headerValue: $0) }),
-            !credentials.isEmpty, await operations.commandLevel() >= CommandLevel.workloads
+            !credentials.isEmpty
         else { return nil }
         return credentials
     }

@@ -35,11 +35,6 @@ struct PolicyRoutes: Sendable {
     }
 
     private func update(_ settings: PolicySettings) async throws {
-        guard await api.operations.commandLevel() >= CommandLevel.isolation else {
-            throw HTTPError(
-                .serviceUnavailable,
-                "not all managers support network policies yet. Upgrade clusterd on all managers first")
-        }
         guard settings.blocked.count <= PolicyLabels.ruleLimit else {
             throw HTTPError(.badRequest, "at most \(PolicyLabels.ruleLimit) address ranges can be blocked")
         }
@@ -90,8 +85,8 @@ struct PolicyRoutes: Sendable {
     }
 
     private func askNodes(of snapshot: Snapshot) async -> UnlistedReport {
-        let nodes = snapshot.all(Node.self) { $0.features?.contains(.policies) == true && !$0.status.hasLeft }
-        let clients = nodes.prefix(Limits.nodes).compactMap { api.client(of: $0, having: .policies) }
+        let nodes = snapshot.all(Node.self) { $0.has(.bridgeFiltering) && !$0.status.hasLeft }
+        let clients = nodes.prefix(Limits.nodes).compactMap { api.client(of: $0) }
         let answers = await clients.mapSideBySide { [clock = api.clock] client in
             try await withTimeLimit(Limits.answer, on: clock) {
                 try await client.callNode(.get, UnlistedConnection.nodePath, json: nil).decode(

@@ -193,7 +193,7 @@ struct UpdateRehearsal {
             }),
             !volumes.bound.contains(where: { $0.engineID != nil })
         else { return nil }
-        return before.all(Node.self) { $0.reportsFolders && service.fits(on: $0) }.count > 1
+        return before.all(Node.self) { $0.hasRegistered && service.fits(on: $0) }.count > 1
             ? path : nil
     }
 

@@ -47,7 +47,6 @@ struct ProxyRoutes: Sendable {
     }
 
     private func update(_ changes: ProxySettings) async throws {
-        try changes.checkFeatures(level: await api.operations.commandLevel())
         try await api.update { transaction in
             var configuration = transaction.proxyConfiguration
             let former = configuration.settings

@@ -117,8 +117,6 @@ public actor AlertLoop {
 
     func round() async throws {
         let alerts = await findings().map(\.alert)
-        // Until all managers know the journal, there are no receivers either.
-        guard proposer.reaches(level: CommandLevel.alerts) else { return }
         notifier.observe(alerts, store.snapshot.alertJournal, at: clock.monotonic)
         try await storeJournal()
         let receivers = store.snapshot.alertSettings.receivers

@@ -64,10 +64,6 @@ struct AlertRoutes: Sendable {
     }
 
     private func change(_ body: (inout AlertSettings, inout AlertJournal) throws -> Void) async throws {
-        guard api.proposer.reaches(level: CommandLevel.alerts) else {
-            throw HTTPError(
-                .notImplemented, "not all managers support alerts yet. Upgrade clusterd on all managers first")
-        }
         try await api.update { transaction in
             let snapshot = transaction.snapshot
             var (settings, journal) = (snapshot.alertSettings, snapshot.alertJournal)
@@ -130,11 +126,6 @@ struct AlertRoutes: Sendable {
         var receiver = given
         receiver.failure = nil
         try receiver.validate()
-        let isLater = receiver.hasLaterSettings || [.discord, .telegram, .teams].contains(receiver.format)
-        guard !isLater || api.proposer.reaches(level: CommandLevel.chatReceivers) else {
-            throw HTTPError(
-                .notImplemented, "not all managers support such a receiver yet. Upgrade clusterd on all managers first")
-        }
         try await replaceReceiver(named: receiver.name, by: receiver)
     }
 

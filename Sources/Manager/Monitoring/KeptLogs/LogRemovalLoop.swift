@@ -21,14 +21,11 @@ struct LogRemovalLoop: Sendable {
     ///
     /// - Returns: the IDs of the nodes that do so later.
     func remove(of stack: String, as policy: AccessPolicy?) async throws -> [String] {
-        let nodes = api.snapshot.all(Node.self) {
-            !$0.status.hasLeft && $0.reaches(dispatchLevel: DispatchLevel.keptLogs)
-        }
+        let nodes = api.snapshot.all(Node.self) { !$0.status.hasLeft && $0.hasRegistered }
         var removal = LogRemoval(id: Identifier.random(), stack: stack, policy: policy, nodeIDs: nodes.map(\.id))
         removal.nodeIDs = await deliver(removal)
         guard !removal.nodeIDs.isEmpty else { return [] }
-        guard api.proposer.reaches(level: CommandLevel.keptLogs), api.snapshot.count(LogRemoval.self) < Limits.orders
-        else {
+        guard api.snapshot.count(LogRemoval.self) < Limits.orders else {
             let names = removal.nodeIDs.map(api.snapshot.hostname).sorted().joined(separator: ", ")
             throw HTTPError(
                 .conflict,
@@ -66,7 +63,7 @@ struct LogRemovalLoop: Sendable {
     }
 
     private func deliver(_ removal: LogRemoval, to node: Node) async -> Bool {
-        guard let client = api.client(of: node, having: .containerCalls) else { return false }
+        guard let client = api.client(of: node) else { return false }
         var order = removal
         order.nodeIDs = []
         order.keptServiceIDs = api.snapshot.all(Service.self) {

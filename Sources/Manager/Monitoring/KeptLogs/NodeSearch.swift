@@ -31,11 +31,7 @@ final class NodeSearch: @unchecked Sendable {
     init(_ search: LogSearch, on node: Node, _ api: ClusterAPI) async {
         name = node.description.hostname
         clock = api.clock
-        guard node.reaches(dispatchLevel: DispatchLevel.keptLogs) else {
-            warning = "\(name) was not searched: it runs an earlier version, which stores no logs"
-            return
-        }
-        guard let client = api.client(of: node, having: .containerCalls) else {
+        guard let client = api.client(of: node) else {
             warning =
                 "\(name) did not respond: it is \(node.status.state == .down ? "down" : "not connected to the leader at the moment")"
             return

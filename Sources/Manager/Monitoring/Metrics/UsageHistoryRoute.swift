@@ -128,13 +128,9 @@ struct UsageHistoryRoute: Sendable {
     }
 
     private func ask(_ nodeID: String, _ query: UsageHistory.Query) async throws -> [UsageHistory.Series]? {
-        guard let node = api.snapshot.get(Node.self, nodeID), let client = api.client(of: node, having: .history) else {
+        guard let node = api.snapshot.get(Node.self, nodeID), let client = api.client(of: node) else {
             return nil
         }
-        // Earlier versions have only a day of figures, of nodes and services.
-        let isRecent =
-            Int(api.now().seconds) / 60 - query.firstMinute <= 1_445 && !query.ids.contains { $0.contains(" ") }
-        guard isRecent || node.reaches(dispatchLevel: DispatchLevel.keptLogs) else { return nil }
         return try await withTimeLimit(Limits.answer, on: api.clock) {
             try await client.callNode(.post, UsageHistory.Query.path, json: query).decode([UsageHistory.Series].self)
         }

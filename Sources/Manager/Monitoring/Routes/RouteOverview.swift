@@ -230,20 +230,10 @@ struct RouteOverview {
         }
         let isDown = { (id: String) in snapshot.read(Node.self, id, \.status.state) == .down }
         for id in plan.nodes.lacking where !isDown(id) {
-            let isCurrent = snapshot.read(Node.self, id) { $0.features?.contains(.routes) } == true
-            add(
-                isCurrent
-                    ? "HAProxy is not installed. Run 'apt install haproxy' there"
-                    : "its version of clusterd has no proxy. Upgrade clusterd there", id)
+            add("HAProxy is not installed. Run 'apt install haproxy' there", id)
         }
         for id in plan.nodes.ids where withDownNodes || !isDown(id) {
             if let problem = isDown(id) ? Self.nodeIsDown : status.reports[id]?.problem { add(problem, id) }
-        }
-        if plan.table.routes.values.contains(where: \.route.needsLevelOne) {
-            for id in plan.nodes.ids
-            where snapshot.get(Node.self, id)?.reaches(dispatchLevel: DispatchLevel.routeLogins) == false {
-                add("its version serves no routes with logins, rewrites, CORS or TCP. Upgrade clusterd there", id)
-            }
         }
         let warnings = nodes.map { "the proxy on \(Self.list(Set($0.value).sorted())): \($0.key)" }.sorted()
         let isNowhere = plan.nodes.ids.isEmpty && plan.nodes.lacking.isEmpty

@@ -86,11 +86,11 @@ actor TimelineMerge {
         return exchanges.values.map(\.due).min().map { $0 - clock.monotonic }
     }
 
-    /// The other managers that keep a timeline.
+    /// The other managers that have registered.
     private var others: [Node] {
         store.snapshot.managers.filter {
             $0.id != timeline.nodeID && $0.currentRole == .manager && !$0.status.hasLeft
-                && $0.reaches(dispatchLevel: DispatchLevel.timeline)
+                && $0.hasRegistered
         }
     }
 

@@ -166,7 +166,7 @@ package struct RouteClaims {
         var settings = ProxySettings()
         settings.readsTraefikLabels = snapshot.proxySettings.readsTraefikLabels
         let services = snapshot.all(Service.self) {
-            RouteLabels.needLevelOne($0.spec.labels) || TraefikEntryPoints.areIn($0.spec)
+            RouteLabels.haveTCPRoute($0.spec.labels) || TraefikEntryPoints.areIn($0.spec)
         }
         for service in services {
             for port in RouteSet(of: service.spec, settings).routes.compactMap(\.tcpPort) {

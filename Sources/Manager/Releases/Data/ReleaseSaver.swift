@@ -135,9 +135,6 @@ struct ReleaseSaver {
             throw Refusal(.notFound, "no node has its data")
         }
         let request = ReleaseSnapshotRequest(volumes: group.map(\.volume.name), release: release.number)
-        guard api.snapshot.read(Node.self, record.nodeID, \.reportsFolders) == true else {
-            throw Refusal(.unsupported, "\(record.hostname) runs an earlier version of clusterd")
-        }
         return try await api.ask(nodeOf: record, .post, ReleaseSnapshotRequest.path, json: request)
     }
 }

@@ -14,7 +14,6 @@ enum AppRoutes {
             try .json(api.snapshot.appSettings(at: api.now()))
         }
         leader.post("/cluster/apps", .admin(.cluster, .all)) { api, request in
-            try requireLevel(api)
             let given = try await request.decode(AppSettings.self, upTo: 16 << 10)
             try validate(templates: given.templates)
             try await api.update { transaction in
@@ -29,7 +28,6 @@ enum AppRoutes {
         leader.get("/cluster/stacks/{name}/images", .read(.service, .byLabels)) { try findings($0, $1) }
         // It may begin an automatic update.
         leader.post("/cluster/stacks/{name}/images/look", .write(.service, .byLabels, reach: .never)) { api, request in
-            try requireLevel(api)
             let (stack, view) = (try request.capture("name"), try api.view(for: request))
             for service in view.snapshot.all(Service.self, where: { $0.spec.stack == stack }) {
                 try view.check(.write, service)
@@ -44,11 +42,6 @@ enum AppRoutes {
         let (stack, view) = (try request.capture("name"), try api.view(for: request))
         let services = view.snapshot.all(Service.self) { $0.spec.stack == stack && view.shows($0) }
         return try .json(services.compactMap(view.snapshot.newerImages))
-    }
-
-    private static func requireLevel(_ api: ClusterAPI) throws(HTTPError) {
-        guard !api.proposer.reaches(level: CommandLevel.apps) else { return }
-        throw HTTPError(.notImplemented, "not all managers support this yet. Upgrade clusterd on all managers first")
     }
 
     /// Everybody who may read the cluster sees the address.

@@ -114,8 +114,6 @@ struct ImageLook {
 
     /// Stores the rows of services that are updated together.
     private func store(_ found: [NewerImages]) async throws {
-        // An earlier leader would take the row of an image that was not asked about as proof that it was pulled.
-        let found = found.filter { $0.wasAsked || api.proposer.reaches(level: CommandLevel.imageChecks) }
         try await api.update { transaction in
             let tried = found.flatMap { transaction.get(NewerImages.self, $0.id)?.tried ?? [] }
             let repeated = found.compactMap(\.update).first(where: tried.contains)

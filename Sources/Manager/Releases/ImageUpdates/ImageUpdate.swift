@@ -74,7 +74,7 @@ struct ImageUpdate {
     {
         let snapshot = api.snapshot
         var spec = try snapshot.spec(of: base).repeated(over: services)
-        spec.restored = api.proposer.reaches(level: CommandLevel.stackBasis) ? [] : nil
+        spec.restored = []
         if let changed = try spec.changes(from: await StackState.load(engine)).services.first {
             throw Failure(
                 "\(changed.service.name) was stopped or changed after release \(base.number), and an update would undo that. Start it, or deploy the stack"

@@ -69,7 +69,6 @@ public actor ImageWatch {
 
     /// - Returns: the time until the next round.
     func round() async throws -> Duration {
-        guard api.proposer.reaches(level: CommandLevel.apps) else { return Limits.longestPause }
         if !requested.isEmpty, api.clock.monotonic >= nextRequest {
             nextRequest = api.clock.monotonic + Limits.requestPause
             for stack in exchange(&requested, with: []) { try await look(at: stack) }

@@ -58,7 +58,7 @@ struct StackKeyRoutes {
         try await KeyTransfer.removeKeys(below: KeyOwner.stack(stack).prefix, through: api.proposer)
         try await api.update { transaction in
             guard transaction.get(StackSettings.self, stack)?.keptForVolumes != nil else { return }
-            try transaction.retire(stack: stack, marks: true)
+            try transaction.retire(stack: stack)
         }
         return HTTPResponse(.noContent)
     }
@@ -81,7 +81,7 @@ struct StackKeyRoutes {
 
     /// The keys of a removed stack are restored before its services. No other team may take its name in between.
     private func reserveName(for saved: StackSettings?) async throws {
-        guard let saved, api.proposer.reaches(level: CommandLevel.variableUse) else { return }
+        guard let saved else { return }
         try await api.update { transaction in
             guard transaction.snapshot.services(of: stack).isEmpty,
                 transaction.get(StackSettings.self, stack)?.isBlank != false

@@ -18,10 +18,6 @@ enum NetworkGrants {
 
     /// - Returns: the names of the stack's services that are attached to the network.
     private static func change(_ api: ClusterAPI, _ request: HTTPRequest, grants: Bool) async throws -> HTTPResponse {
-        guard api.proposer.reaches(level: CommandLevel.networkGrants) else {
-            throw HTTPError(
-                .notImplemented, "not all managers can grant networks yet. Upgrade clusterd on all managers first")
-        }
         let (stack, reference) = (try request.capture("name"), try request.capture("id"))
         guard Stack.isName(stack) else { throw Refusal(.invalid, "invalid stack name '\(stack.prefix(80))'") }
         let attached = try await api.update { transaction in

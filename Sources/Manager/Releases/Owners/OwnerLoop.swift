@@ -6,16 +6,13 @@ import Platform
 import Stacks
 import Store
 
-/// The leader's loop that gives existing stacks their owners once all managers are upgraded. It changes no service.
+/// The leader's loop that gives existing stacks their owners. It changes no service.
 struct OwnerLoop: Sendable {
-    private static let levelPause: Duration = .seconds(2)
-
     let api: ClusterAPI
 
     /// Runs until the term ends.
     func run() async {
         await ControlLoop(to: "name the owners of stacks", on: api.clock).run(watching: [Drill.self], in: api.store) {
-            guard api.proposer.reaches(level: CommandLevel.stackOwners) else { return Self.levelPause }
             try await round()
             return nil
         }
@@ -34,8 +31,7 @@ struct OwnerLoop: Sendable {
                 let isUsed =
                     transaction.snapshot.contains(Drill.self) { $0.keptName == record.id && !$0.hasEnded }
                     || !transaction.snapshot.services(of: record.id).isEmpty
-                let marks = api.proposer.reaches(level: CommandLevel.variableUse)
-                if !isUsed { try transaction.retire(stack: record.id, marks: marks) }
+                if !isUsed { try transaction.retire(stack: record.id) }
             }
         }
     }

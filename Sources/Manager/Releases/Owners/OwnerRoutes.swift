@@ -11,13 +11,11 @@ import Store
 enum OwnerRoutes {
     static func register(in leader: inout LeaderRoutes) {
         leader.post("/cluster/stacks/{name}/owner", .admin(.service, .all)) { api, request in
-            try requireLevel(api)
             let (stack, owner) = (try request.capture("name"), try await request.decode(StackSettings.Owner.self))
             try await api.update { try give(stack, to: owner.team, in: &$0) }
             return HTTPResponse(.noContent)
         }
         leader.post("/cluster/images/owners", .write(.image, .all, reach: .never)) { api, request in
-            try requireLevel(api)
             try await ImageClaims(api: api, view: try api.view(for: request)).grant(
                 try await request.decode(ImageOwner.Request.self))
             return HTTPResponse(.noContent)
@@ -62,10 +60,5 @@ enum OwnerRoutes {
             }.map {
                 "the automatic updates of \($0) continue with the permissions that \(token.holder) had. The next deployment takes them over"
             }
-    }
-
-    private static func requireLevel(_ api: ClusterAPI) throws(HTTPError) {
-        guard !api.proposer.reaches(level: CommandLevel.stackOwners) else { return }
-        throw HTTPError(.notImplemented, "not all managers keep owners yet. Upgrade clusterd on all managers first")
     }
 }

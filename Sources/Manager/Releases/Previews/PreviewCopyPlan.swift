@@ -65,7 +65,6 @@ struct PreviewCopyPlan {
         let open = isNew ? site.copies : site.copies.filter(isMissing)
         let nodes = snapshot.all(Node.self) { node in
             node.isActive && snapshot.isUp(node.id) && node.id == present.first?.nodeID ?? node.id
-                && node.reaches(dispatchLevel: DispatchLevel.folders)
                 && site.services.allSatisfy { $0.fits(on: node) }
         }
         let canClone = { (copy: PreviewVolumes.Copy) in

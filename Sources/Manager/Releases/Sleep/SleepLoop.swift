@@ -75,9 +75,7 @@ struct SleepLoop: Sendable {
         let loop = ControlLoop(
             to: "change the sleep of stacks", on: clock, wokenBy: changes, rest: Limits.rest, retry: Limits.retry)
         await loop.run(watching: [ClusterBackup.self, StackRelease.self], in: store) {
-            guard !store.snapshot.services(with: .sleep).isEmpty, proposer.reaches(level: CommandLevel.sleep),
-                let status = proxies.status
-            else {
+            guard !store.snapshot.services(with: .sleep).isEmpty, let status = proxies.status else {
                 stacks = Stacks()
                 return nil
             }

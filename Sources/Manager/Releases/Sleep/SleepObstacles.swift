@@ -13,7 +13,6 @@ struct SleepObstacles {
     private var users: [String: [Service]] = [:]
     /// The IDs of the services that a `forward-auth` asks.
     private let loginServices: Set<String>
-    private let oldProxy: Node?
     private lazy var policies = NetworkPolicies(
         snapshot.all(Service.self).map(PolicySource.init), snapshot.policySettings)
 
@@ -25,9 +24,6 @@ struct SleepObstacles {
         }
         loginServices = Set(
             plan.table.routes.values.filter { $0.route.host.isHidden && $0.route.tcpPort == nil }.map(\.serviceID))
-        oldProxy =
-            plan.nodes.ids.lazy.compactMap { snapshot.get(Node.self, $0) }
-            .first { !$0.reaches(dispatchLevel: DispatchLevel.sleep) }
     }
 
     /// The first reason; nil if the stack can sleep.
@@ -40,7 +36,7 @@ struct SleepObstacles {
         guard routes.contains(where: \.route.reachesTasks) || stack.services.contains(where: \.spec.isJob) else {
             return "it has no route and no job that would wake it"
         }
-        return oldProxy.map { "the proxy on \($0.description.hostname) cannot wake it. Upgrade clusterd there" }
+        return nil
     }
 
     private func ownReason(_ service: Service) -> String? {

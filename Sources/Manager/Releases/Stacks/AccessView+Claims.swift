@@ -51,12 +51,3 @@ extension AccessView {
         policy?.team(writing: .service, with: settings.accessLabels(in: snapshot)) != nil
     }
 }
-
-extension ClusterAPI {
-    /// - Throws: `HTTPError` 501 while a manager is too old for releases. Clients then roll a stack out themselves.
-    func requireReleases() async throws {
-        guard await operations.commandLevel() < CommandLevel.releases else { return }
-        throw HTTPError(
-            .notImplemented, "not all managers support releases of stacks yet. Upgrade clusterd on all managers first")
-    }
-}

@@ -98,16 +98,12 @@ enum BuilderRoutes {
 
     /// The order is the same for each build of a stack, so that it finds its cache.
     private static func ranked(_ nodes: [Node], for stack: String) -> [Node] {
-        let able = nodes.filter(\.hasBuilder)
-        // Generated Dockerfiles give secrets to steps as variables.
-        let isCurrent = { (node: Node) in node.reaches(dispatchLevel: DispatchLevel.secretVariables) }
-        let ordered = able.map { (rank: Digest.sha256(stack + $0.id), node: $0) }
+        nodes.filter(\.hasBuilder).map { (rank: Digest.sha256(stack + $0.id), node: $0) }
             .sorted { $0.rank.lexicographicallyPrecedes($1.rank) }.map(\.node)
-        return ordered.filter(isCurrent) + ordered.filter { !isCurrent($0) }
     }
 }
 
 extension Node {
     fileprivate var takesBuilds: Bool { status.state == .ready && isActive }
-    fileprivate var hasBuilder: Bool { features?.isSuperset(of: [.builds, .images]) == true }
+    fileprivate var hasBuilder: Bool { features?.contains(.images) == true }
 }

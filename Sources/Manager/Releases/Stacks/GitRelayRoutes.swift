@@ -25,7 +25,7 @@ enum GitRelayRoutes {
         leader.post("/cluster/stacks/{name}/look", .admin(.cluster, .all)) { api, request in
             let path = "/git/\(try stack(of: request))/look"
             await withDiscardingTaskGroup { group in
-                for manager in SourceRelay(api: api).managers(at: DispatchLevel.gitRelay) {
+                for manager in SourceRelay(api: api).managers {
                     // Only the leader acts on it, and it looks at the repository in its interval in any case.
                     group.addTask {
                         _ = try? await withTimeLimit(lookTime, on: api.clock) {

@@ -38,9 +38,7 @@ extension Transaction {
     /// data's passwords. So do the owner and the labels, which decide who may read them. Nothing stays that could deploy it again.
     /// A stack with keys always keeps its record, because another team would otherwise get the keys with the name.
     /// A staging stack stays one, because its next deployment would otherwise serve the copied data without any isolation.
-    ///
-    /// - Parameter marks: whether all managers have `CommandLevel.variableUse`. Without the mark, only `stack rm` deletes the variables.
-    mutating func retire(stack: String, marks: Bool) throws {
+    mutating func retire(stack: String) throws {
         guard let record = get(StackSettings.self, stack) else { return }
         let released = snapshot.releases(of: stack).last.flatMap { try? snapshot.spec(of: $0) }?.stack.services ?? []
         let specs = snapshot.services(of: stack).map(\.spec) + released.map(\.spec)
@@ -61,7 +59,7 @@ extension Transaction {
         kept.staging = record.staging
         kept.labels = record.labels
         kept.claimant = record.claimant
-        kept.keptForVolumes = marks ? volumes : nil
+        kept.keptForVolumes = volumes
         if kept != record { try put(kept) }
     }
 }

@@ -68,9 +68,8 @@ struct ReleaseLoop: Sendable {
                     failures = [error as? Failure ?? Failure((error as? EngineError)?.plainMessage ?? "\(error)")]
                 }
                 try Task.checkCancellation()
-                let keepsGrants = api.proposer.reaches(level: CommandLevel.networkGrants)
                 return try await api.update { transaction in
-                    if keepsGrants, failures.isEmpty, transaction.snapshot.underWay(release) != nil {
+                    if failures.isEmpty, transaction.snapshot.underWay(release) != nil {
                         try transaction.grantNetworks(of: release)
                     }
                     try Self.end(release, failures: failures, in: &transaction)

@@ -34,10 +34,10 @@ struct ReleaseRoutes: Sendable {
                     $0.stack < $1.stack
                 })
         }
-        leader.get("/cluster/stacks/{name}/releases", read) { try .json(await Self($0, $1).releases()) }
+        leader.get("/cluster/stacks/{name}/releases", read) { try .json(Self($0, $1).releases()) }
         leader.post("/cluster/stacks/{name}/releases", write) { try await Self($0, $1).create() }
         leader.get("/cluster/stacks/{name}/releases/{number}", read) { api, request in
-            let routes = try await Self(api, request)
+            let routes = try Self(api, request)
             let release = try routes.find(request.capture("number"))
             await routes.awaitProxies(after: release)
             return try .json(
@@ -45,28 +45,23 @@ struct ReleaseRoutes: Sendable {
                     ?? ReleaseProgress(release))
         }
         leader.get("/cluster/stacks/{name}/releases/{number}/spec", read) { api, request in
-            var spec = try api.snapshot.spec(of: try await Self(api, request).find(request.capture("number")))
-            // Clients of version 0.4.0 read the template here.
-            if spec.template != nil, let source = try? await SourceRelay(api: api).source(of: spec) {
-                spec.template = source.template
-            }
+            let spec = try api.snapshot.spec(of: try Self(api, request).find(request.capture("number")))
             return try .json(spec.shown)
         }
         // For writers only, because the text may hold the content of configs.
         leader.get("/cluster/stacks/{name}/releases/{number}/compose", .write(.service, .byLabels, reach: .never)) {
-            try await Self($0, $1).composeFile()
+            try Self($0, $1).composeFile()
         }
         leader.get("/cluster/stacks/{name}/releases/{number}/source", .write(.service, .byLabels, reach: .never)) {
             try .json(await Self($0, $1).source())
         }
         leader.get("/cluster/stacks/{name}/rollback", read) { api, request in
-            let routes = try await Self(api, request)
+            let routes = try Self(api, request)
             let spec = try routes.rollback(to: try routes.rollbackTarget())
             try await routes.writer.checkImages(ofRollback: spec)
             return try .json(spec.shown)
         }
         leader.post("/cluster/stacks/{name}/rollback", write) { try await Self($0, $1).rollBack() }
-        // A route of its own, because an earlier leader would ignore a parameter and roll back without the data.
         leader.post("/cluster/stacks/{name}/rollback/data", write) { try await Self($0, $1).rollBackWithData() }
         leader.post("/cluster/stacks/{name}/rollback/data/plan", write.unaudited) {
             try .json(await Self($0, $1).planDataRollback())
@@ -77,24 +72,22 @@ struct ReleaseRoutes: Sendable {
             try .json(await Self($0, $1).planRollback())
         }
         leader.delete("/cluster/stacks/{name}", .write(.service, .byLabels, reach: .never)) { api, request in
-            let routes = try await Self(api, request)
+            let routes = try Self(api, request)
             if !request.query.flag("keepPreview") {
                 try await StackKeyRoutes.removeKeys(ofPreview: routes.stack, api, request)
             }
             try await api.update { transaction in
                 try AccessView(transaction.snapshot, for: request).checkOwner(of: routes.stack)
                 guard
-                    try transaction.forget(
-                        stack: routes.stack, keepsPreview: request.query.flag("keepPreview"),
-                        marks: api.proposer.reaches(level: CommandLevel.variableUse))
+                    try transaction.forget(stack: routes.stack, keepsPreview: request.query.flag("keepPreview"))
                 else { throw Refusal(.notFound, "the stack has no releases and no settings") }
             }
             return HTTPResponse(.noContent)
         }
     }
 
-    private init(_ api: ClusterAPI, _ request: HTTPRequest) async throws {
-        writer = try await ReleaseWriter(api, request)
+    private init(_ api: ClusterAPI, _ request: HTTPRequest) throws {
+        writer = try ReleaseWriter(api, request)
     }
 
     private func releases() throws -> [StackRelease] {
@@ -145,7 +138,7 @@ struct ReleaseRoutes: Sendable {
     }
 
     private func rollback(to target: StackRelease) throws -> ReleaseSpec {
-        var spec = try api.snapshot.rollback(to: target, restores: writer.restores)
+        var spec = try api.snapshot.rollback(to: target)
         spec.timeoutNanoseconds = request.query["timeout"].flatMap { Int64($0) } ?? spec.timeoutNanoseconds
         return spec
     }
@@ -170,7 +163,6 @@ struct ReleaseRoutes: Sendable {
 
     /// Asks the nodes for their snapshots, and returns the function that plans the rollback of the data for a state.
     private func dataPlanner(for target: StackRelease) async throws -> (Snapshot) throws -> DataRollbackPlan {
-        try writer.requireDataLevel()
         var lost: Set<String> = []
         for place in try DataRollbackPlan.release(after: target, in: api.snapshot).data?.places ?? [] {
             guard case .snapshot(let id, let lineage) = place.source,

@@ -19,8 +19,7 @@ struct ReleaseWriter: Sendable {
     let stack: String
 
     /// - Parameter request: with the name of the stack.
-    init(_ api: ClusterAPI, _ request: HTTPRequest) async throws {
-        try await api.requireReleases()
+    init(_ api: ClusterAPI, _ request: HTTPRequest) throws {
         self.api = api
         self.request = request
         stack = try request.capture("name")
@@ -32,11 +31,6 @@ struct ReleaseWriter: Sendable {
     private var author: ReleaseAuthor {
         ReleaseAuthor(name: request.headers[CallerName.field], tokenID: request.headers[AccessToken.callerField])
     }
-
-    private var keepsOwners: Bool { api.proposer.reaches(level: CommandLevel.stackOwners) }
-
-    /// Whether all managers know `ReleaseSpec.restored` and the members that came with it.
-    var restores: Bool { api.proposer.reaches(level: CommandLevel.stackBasis) }
 
     /// - Parameters:
     ///   - origin: for a rollback, the release that it returns to.
@@ -58,11 +52,11 @@ struct ReleaseWriter: Sendable {
         let check = try await check(spec, returnsData: planData != nil)
         let changes = check.changes
         spec.changed = changes.services.map(\.service.name)
-        if restores, spec.keepsChanges == true, let basis = try api.snapshot.basis(of: stack) {
+        if spec.keepsChanges == true, let basis = try api.snapshot.basis(of: stack) {
             spec.noteReplacedSpecs(in: check.state, after: basis.spec)
             spec.incomplete = basis.incompleteRelease(after: spec)
         }
-        lines += try await SourceRelay(api: api).keepSource(of: &spec, if: keepsOwners).map {
+        lines += try await SourceRelay(api: api).keepSource(of: &spec).map {
             .init($0, isWarning: true)
         }
         _ = try Transaction.stored(spec)
@@ -74,7 +68,7 @@ struct ReleaseWriter: Sendable {
             return try .json(ReleaseProgress(newest, lines: lines))
         }
         lines += try await create(changes.files, of: spec)
-        let images = keepsOwners ? await ImageClaims(api: api, view: try api.view(for: request)).ofRelease(spec) : []
+        let images = await ImageClaims(api: api, view: try api.view(for: request)).ofRelease(spec)
         let (release, grants) = try await api.update { transaction in
             let view = try AccessView(transaction.snapshot, for: request)
             try view.checkOwner(of: stack)
@@ -86,15 +80,14 @@ struct ReleaseWriter: Sendable {
                 record.staging = transaction.get(StackSettings.self, stack)?.staging ?? record.staging
                 try transaction.put(record)
             }
-            if keepsOwners, record?.owner == nil {
+            if record?.owner == nil {
                 try transaction.found(stack: stack, for: view.owner(ofStackWith: spec.stack.services[0].spec.labels))
             }
             for image in images where transaction.get(ImageOwner.self, image.id) == nil { try transaction.put(image) }
             let data =
                 try planData.map { .restore(try $0(transaction.snapshot)) }
                 ?? dataStep(of: spec, isRollback: origin != nil, in: transaction.snapshot)
-            let keepsGrants = api.proposer.reaches(level: CommandLevel.networkGrants)
-            let grants = keepsGrants ? view.notesOnGrants(of: spec) : []
+            let grants = view.notesOnGrants(of: spec)
             return (try transaction.add(spec, by: author, origin: origin, data: data), grants)
         }
         lines += grants.map { .init($0) }
@@ -131,27 +124,16 @@ struct ReleaseWriter: Sendable {
         return lines.withLock { $0 }
     }
 
-    /// Adds what the release in force has and clients cannot send. Earlier clients do not keep protections themselves.
+    /// Adds what the release in force has and clients cannot send. It also enforces the protections of routes.
     private func continueBasis(in spec: inout ReleaseSpec) throws {
         let snapshot = api.snapshot
-        spec.restored = restores ? spec.restored ?? [] : nil
-        if !restores { spec.checkout = nil }
+        spec.restored = spec.restored ?? []
         spec.replacedSpecs = nil
         spec.incomplete = nil
-        spec.renewal = restores ? spec.newRenewal(among: snapshot.services(of: stack)) : nil
+        spec.renewal = spec.newRenewal(among: snapshot.services(of: stack))
         if let undo = spec.variableUndo, !mayApply(undo) { spec.variableUndo = nil }
-        let isOfEarlierClient = spec.sourceContent != nil && spec.knowsBasis == nil && restores
         spec.knowsBasis = nil
         guard let basis = try snapshot.basis(of: stack) else { return }
-        // It takes the newest release for what runs, and would deploy a failed one again with its migrations.
-        if isOfEarlierClient, spec.keepsChanges == true, ["edit", "env"].contains(spec.reason),
-            !basis.unfinished.isEmpty
-        {
-            throw Refusal(
-                .invalid,
-                "the stack \(stack) is half deployed, and this version of clusterctl would repeat the release that has failed. Upgrade clusterctl"
-            )
-        }
         let former = basis.spec
         spec.avoidWithdrawnImages(since: basis, present: snapshot.services(of: stack))
         spec.enforceProtections(of: snapshot.services(of: stack), since: former)
@@ -168,9 +150,7 @@ struct ReleaseWriter: Sendable {
     /// Whether the caller could store the restored variables now. The leader checks no rights when the release fails.
     private func mayApply(_ undo: VariableUndo) -> Bool {
         var trial = Transaction(api.snapshot, at: api.now())
-        guard api.proposer.reaches(level: CommandLevel.variableUse),
-            let restored = trial.snapshot.settings(of: stack, after: undo)
-        else { return false }
+        guard let restored = trial.snapshot.settings(of: stack, after: undo) else { return false }
         return (try? StackSettingsRoutes.store(restored, request, api, in: &trial)) != nil
     }
 
@@ -194,29 +174,19 @@ struct ReleaseWriter: Sendable {
         return warnings
     }
 
-    func requireDataLevel() throws(Refusal) {
-        guard !api.proposer.reaches(level: CommandLevel.folders) else { return }
-        throw Refusal(
-            .invalid, "not all managers can save and restore the data of releases. Upgrade all managers first")
-    }
-
     /// A first release has nothing to return to, and a rollback must not wait for a backup.
     private func dataStep(of spec: ReleaseSpec, isRollback: Bool, in snapshot: Snapshot) throws -> ReleaseDataStep {
         guard !isRollback, let previous = snapshot.releases(of: stack).last else { return .none }
         let oneTime = snapshot.oneTimeServices(of: stack)
-        guard spec.changesImage || oneTime.runsAny(in: spec, after: previous) else { return .none }
-        if spec.stack.savesData == true { try requireDataLevel() }
-        return api.proposer.reaches(level: CommandLevel.folders) ? .save : .none
+        return spec.changesImage || oneTime.runsAny(in: spec, after: previous) ? .save : .none
     }
 
     private func checkBasis(of spec: ReleaseSpec, isRollback: Bool, in snapshot: Snapshot) throws {
         let present = ReleaseSpec.Basis(
             snapshot.get(StackSettings.self, stack), newest: snapshot.releases(of: stack).last)
         let override = isRollback ? nil : try snapshot.override(of: stack)
-        if let override, !override.isEmpty, spec.override?.dropsCommandValues(of: override) != false {
-            throw Refusal(
-                .invalid,
-                "the stack \(stack) has an override, which this version of clusterctl would drop. Upgrade clusterctl")
+        if let override, !override.isEmpty, spec.override == nil {
+            throw Refusal(.invalid, "the stack \(stack) has an override, which this release would drop")
         }
         if !isRollback, try snapshot.isEditingOverride(of: stack) {
             throw HTTPError(

@@ -35,9 +35,9 @@ extension Snapshot {
 
 extension ReleaseSpec {
     /// See `StackRelease.healthyDependencies`.
-    func healthyDependencies(in snapshot: Snapshot) -> [String]? {
+    var healthyDependencies: [String]? {
         let keys = Set(stack.services.flatMap { $0.dependencies.filter { $0.value == .healthy }.keys })
-        guard !keys.isEmpty, Succession.isSupported(CommandLevel.firstStarts, in: snapshot) else { return nil }
+        guard !keys.isEmpty else { return nil }
         return stack.services.filter { keys.contains($0.key) }.map(\.name).sorted()
     }
 }

@@ -14,36 +14,26 @@ extension Snapshot {
         let earlier = releases(of: release.stack).filter { $0.number < release.number }
         // An edit is taken back even if no release has worked yet.
         guard failed.stack.rollsBack, let target = failed.keepsChanges == true ? earlier.basis : earlier.inForce,
-            var spec = try? rollback(to: target, after: failed, restores: failed.restored != nil)
+            var spec = try? rollback(to: target, after: failed)
         else { return nil }
-        if failed.keepsChanges == true, failed.restored != nil { spec.incomplete = earlier.unfinished.first?.number }
+        if failed.keepsChanges == true { spec.incomplete = earlier.unfinished.first?.number }
         if failed.keepsChanges == true, spec.incomplete != nil { spec.reason = "rollback of \(release.number)" }
         return (spec, target.number)
     }
 
     /// The release that returns a stack to an earlier one.
     ///
-    /// - Parameters:
-    ///   - failed: the release whose failure is the cause; nil if a user asks for it.
-    ///   - restores: whether all managers have `CommandLevel.stackBasis`.
-    func rollback(to target: StackRelease, after failed: ReleaseSpec? = nil, restores: Bool) throws -> ReleaseSpec {
+    /// - Parameter failed: the release whose failure is the cause; nil if a user asks for it.
+    func rollback(to target: StackRelease, after failed: ReleaseSpec? = nil) throws -> ReleaseSpec {
         let releases = releases(of: target.stack)
         let later = try releases.filter { $0.number > target.number }.flatMap {
             try spec(of: $0).stack.services.map(\.name)
         }
         let (present, earlier) = (services(of: target.stack), try spec(of: target))
-        let rule = oneTimeServices(of: target.stack)
-        let oneTime = rule.names(in: earlier, of: target)
+        let oneTime = oneTimeServices(of: target.stack).names(in: earlier, of: target)
         var rollback = earlier.restoring(number: target.number, after: Set(later), present: present, oneTime: oneTime)
         if let failed { try rollback.undo(failed, present: present) }
-        let written = oneTime.subtracting(rollback.spared)
-        if restores {
-            rollback.restored = written.sorted()
-        } else {
-            let servers = present.filter { keepsRunning($0, rule) }.compactMap(\.name)
-            rollback.sparedOneTimeServices = written.subtracting(servers).sorted()
-            rollback.spared += rollback.sparedOneTimeServices
-        }
+        rollback.restored = oneTime.subtracting(rollback.spared).sorted()
         let isRepeated = releases.last.map { $0.state == .failed && $0.isRollback } == true
         let groups = ServiceGroups(self)
         for service in present {
@@ -61,12 +51,6 @@ extension Snapshot {
         rollback.takeBackFiles(of: present, withdrawn: Set(renewals), isAutomatic: failed != nil)
         rollback.keepAllProtections(of: present, isAutomatic: failed != nil, undoing: failed)
         return rollback
-    }
-
-    /// Whether a service would go on with the withdrawn definition if the rollback left it alone.
-    private func keepsRunning(_ service: Service, _ rule: OneTimeServices) -> Bool {
-        !service.spec.isJob && service.spec.taskTemplate.wantsRestart(after: .complete) && !rule.hasFinished(service)
-            && ComposeLifetime.failedAttempts(of: service, self).isEmpty
     }
 
     /// Whether the data that a service had in a release has come to its node later. That node may lack the files of the project.

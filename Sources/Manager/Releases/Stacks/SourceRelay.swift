@@ -14,17 +14,15 @@ struct SourceRelay {
 
     let api: ClusterAPI
 
-    /// The managers that are up and have this `DispatchLevel`.
-    func managers(at level: Int) -> [HTTPClient] {
-        api.snapshot.all(Node.self) {
-            $0.currentRole == .manager && $0.status.mayTakeRequests && $0.reaches(dispatchLevel: level)
-        }
-        .compactMap { api.nodeClient?($0.id, $0.description.hostname) }
+    /// The managers that are up.
+    var managers: [HTTPClient] {
+        api.snapshot.all(Node.self) { $0.currentRole == .manager && $0.status.mayTakeRequests }
+            .compactMap { api.nodeClient?($0.id, $0.description.hostname) }
     }
 
     /// A source or the pack of a commit, from the first manager that has it.
     func file(_ name: String, of stack: String) async -> HTTPBody? {
-        for manager in managers(at: DispatchLevel.gitRelay) {
+        for manager in managers {
             if let body = await Self.file(name, of: stack, from: manager) { return body }
         }
         return nil
@@ -35,7 +33,7 @@ struct SourceRelay {
         guard let kept = spec.keptSource else {
             throw Refusal(.notFound, "the managers keep no source of this release")
         }
-        for manager in managers(at: DispatchLevel.stackSources) {
+        for manager in managers {
             let file = try? await withTimeLimit(Self.storingTime, on: api.clock) {
                 try await Self.file(kept.id, of: spec.stack.name, from: manager)?.collect(upTo: 2 * StackSource.limit)
             }
@@ -48,10 +46,9 @@ struct SourceRelay {
 
     /// Sends the source that a client has given to the managers, and notes in the release where it is.
     ///
-    /// - Parameter isKept: false while a manager is too old for sources.
     /// - Returns: a warning if the release has to do without.
-    func keepSource(of spec: inout ReleaseSpec, if isKept: Bool) async throws -> [String] {
-        guard isKept, let source = spec.sourceContent else { return [] }
+    func keepSource(of spec: inout ReleaseSpec) async throws -> [String] {
+        guard let source = spec.sourceContent else { return [] }
         let (snapshot, stack) = (api.snapshot, spec.stack.name)
         if let former = try snapshot.releases(of: stack).basis.map(snapshot.spec),
             (try? await self.source(of: former)) == source
@@ -64,7 +61,7 @@ struct SourceRelay {
             return ["the source is too large to be kept, so \(effect)"]
         }
         let isStored = await withTaskGroup(of: Bool.self) { [clock = api.clock] group in
-            for manager in managers(at: DispatchLevel.stackSources) {
+            for manager in managers {
                 group.addTask {
                     let request = HTTPRequest(.post, "/git/\(stack)/sources/\(kept.id)", body: HTTPBody(file))
                     return

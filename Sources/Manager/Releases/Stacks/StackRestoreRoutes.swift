@@ -77,7 +77,6 @@ struct StackRestoreRoutes {
         // The saved data may have been migrated by a later definition, so the one in force must not run on it.
         let held = (basis.map(OneTimeServices(among: services, tasks: state.tasks).withheld) ?? [])
             .union(services.filter { $0.isRestored == true }.compactMap(\.name))
-        for name in held where !writer.restores { spec.images[name] = nil }
         spec.restored = held.filter { spec.images[$0] != nil }.sorted()
         spec.stack.define(networks: networks, files: [.secret: secrets.map(\.spec), .config: configs.map(\.spec)])
         // Services without an image did not exist, or are one-time services of which no definition has worked.

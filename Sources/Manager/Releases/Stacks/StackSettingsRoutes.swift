@@ -17,27 +17,22 @@ enum StackSettingsRoutes {
         // Variables are shown only to those who may deploy the stack, who could read them in any case.
         let write = RouteRights.write(.service, .byLabels, reach: .never)
         leader.get("/cluster/stacks/{name}/settings", write) { api, request in
-            try await api.requireReleases()
             return try .json(show(try request.capture("name"), to: try api.view(for: request), api))
         }
         leader.post("/cluster/stacks/{name}/settings", write) { api, request in
-            try await api.requireReleases()
             let given = try await request.decode(StackSettings.self, upTo: StackSettings.Limits.bytes)
             do { try given.validate() } catch { throw Refusal(.invalid, "\(error)") }
             guard given.id == (try request.capture("name")) else {
                 throw Refusal(.invalid, "the settings are those of another stack")
             }
-            try given.checkFeatures(level: await api.operations.commandLevel())
             try await api.update { try store(given, request, api, in: &$0) }
             return HTTPResponse(.noContent)
         }
         leader.get("/cluster/git", .read(.cluster, .all)) { api, _ in try .json(api.snapshot.gitSettings(at: api.now()))
         }
         leader.post("/cluster/git", .admin(.cluster, .all)) { api, request in
-            try await api.requireReleases()
             let given = try await request.decode(GitSettings.self, upTo: 64 << 10)
             try validate(given)
-            try given.checkFeatures(level: await api.operations.commandLevel())
             try await api.update { transaction in
                 var settings = transaction.snapshot.gitSettings(at: transaction.now)
                 try api.check(settings, isAt: given.version.index)
@@ -63,27 +58,24 @@ enum StackSettingsRoutes {
             cluster.domain = nil
         }
         var answer = PushSettings(stack: settings, cluster: cluster)
-        if api.proposer.reaches(level: CommandLevel.stackOwners) {
-            if settings.preview == nil { answer.override = try view.snapshot.override(of: stack) ?? StackOverride() }
-            answer.overrideFile = answer.override?.fileText
-            answer.commandValues = answer.override?.commandValues
-            answer.tracksVariables = api.proposer.reaches(level: CommandLevel.variableUse)
-            if settings.preview == nil, let basis = try view.snapshot.basis(of: stack) {
-                if basis.release.sourceID != nil {
-                    answer.editableServices = basis.touched.union(basis.spec.stack.services.map(\.name)).sorted()
-                }
-                if basis.release.state == .done {
-                    answer.variableStatuses = basis.spec.statuses(of: settings.variables)
-                    for name in try basis.releases.withheldVariables(specOf: view.snapshot.spec(of:))
-                    where answer.variableStatuses?[name] == .applied {
-                        answer.variableStatuses?[name] = .withheld
-                    }
+        if settings.preview == nil { answer.override = try view.snapshot.override(of: stack) ?? StackOverride() }
+        answer.overrideFile = answer.override?.fileText
+        answer.commandValues = answer.override?.commandValues
+        if settings.preview == nil, let basis = try view.snapshot.basis(of: stack) {
+            if basis.release.sourceID != nil {
+                answer.editableServices = basis.touched.union(basis.spec.stack.services.map(\.name)).sorted()
+            }
+            if basis.release.state == .done {
+                answer.variableStatuses = basis.spec.statuses(of: settings.variables)
+                for name in try basis.releases.withheldVariables(specOf: view.snapshot.spec(of:))
+                where answer.variableStatuses?[name] == .applied {
+                    answer.variableStatuses?[name] = .withheld
                 }
             }
-            let secrets = view.snapshot.all(Secret.self) { $0.spec.labels?[StackLabel.name] == stack }
-            answer.sharesDigests = Stack.sharesDigests(secretLabels: secrets.compactMap(\.spec.labels))
-            answer.images = view.snapshot.all(ImageOwner.self) { $0.stack == stack }.map(\.id)
         }
+        let secrets = view.snapshot.all(Secret.self) { $0.spec.labels?[StackLabel.name] == stack }
+        answer.sharesDigests = Stack.sharesDigests(secretLabels: secrets.compactMap(\.spec.labels))
+        answer.images = view.snapshot.all(ImageOwner.self) { $0.stack == stack }.map(\.id)
         answer.grantedNetworks = settings.grantedNetworks.map { _ in view.snapshot.grantedNetworkNames(of: stack) }
         let proxy = view.snapshot.proxySettings
         answer.listeners = proxy.listeners
@@ -149,12 +141,9 @@ enum StackSettingsRoutes {
             given[keyPath: variables].filter { $0.value.isSecret && former[keyPath: variables][$0.key] != $0.value }
         }
         if !secrets.isEmpty { try view.checkClaim(of: settings) }
-        settings.upstream = try given.upstream?.completed(
-            from: former.upstream, mayHaveWebhook: api.proposer.reaches(level: CommandLevel.gitHosts))
+        settings.upstream = try given.upstream?.completed(from: former.upstream)
         settings.upstream?.authorID =
-            given.upstream?.token != nil && api.proposer.reaches(level: CommandLevel.stackOwners)
-            ? request.headers[AccessToken.callerField] : former.upstream?.authorID
-        if !api.proposer.reaches(level: CommandLevel.imageChecks) { settings.upstream?.unsentStatuses = nil }
+            given.upstream?.token != nil ? request.headers[AccessToken.callerField] : former.upstream?.authorID
         // Clients send back what they were shown. A pause ends with its cause.
         if given.upstream?.problem == view.snapshot.pause(ofFollowing: former, at: transaction.now),
             given.upstream?.problem != nil

@@ -116,7 +116,7 @@ extension Transaction {
         release.services = Set(services.map(\.name) + spec.spared).sorted()
         release.files = spec.stack.files.map(\.spec.name)
         release.digest = try spec.digest
-        release.healthyDependencies = spec.healthyDependencies(in: snapshot)
+        release.healthyDependencies = spec.healthyDependencies
         switch data {
         case .none: try snapshot.refuseMixedData(in: release.stack)
         case .save:
@@ -135,12 +135,6 @@ extension Transaction {
             release.timeout = spec.timeoutNanoseconds
             let hazards = spec.hazards(in: snapshot, returnsData: origin.map { _ in release.dataRollback != nil })
             release.hazards = hazards.isEmpty ? nil : hazards.prefix(Self.hazardLimit).map { String($0.prefix(300)) }
-        }
-        // They would repeat the work of the undone release for ever.
-        for name in spec.sparedOneTimeServices {
-            for service in snapshot.named(Service.self, name) {
-                try ComposeLifetime.endAttempts(of: service, in: &self)
-            }
         }
         try put(content)
         try put(release)
@@ -205,9 +199,8 @@ extension Transaction {
     /// - Parameters:
     ///   - keepsPreview: keeps the record of a copy or a preview, and lets a preview expire soon. The leader then finishes its removal if
     ///     the caller does not.
-    ///   - marks: see `retire(stack:marks:)`.
     /// - Returns: false if it had none.
-    mutating func forget(stack: String, keepsPreview: Bool = false, marks: Bool = false) throws -> Bool {
+    mutating func forget(stack: String, keepsPreview: Bool = false) throws -> Bool {
         try snapshot.refuseWhileRestoring(stack)
         let before = count
         for release in snapshot.releases(of: stack) { try remove(release) }
@@ -219,18 +212,18 @@ extension Transaction {
         }
         // The deployers of the original have their rights to a copy only by its record.
         if keepsPreview, get(StackSettings.self, stack)?.parent != nil { return true }
-        try retire(stack: stack, marks: marks)
+        try retire(stack: stack)
         return count > before || snapshot.has(StackSettings.self, stack)
     }
 
     /// Notes that a user has removed a service. The stack ends with its last service. A release that is under way ends too, because
     /// it would create the service again.
-    mutating func noteRemoval(of service: Service, marks: Bool = false) throws {
+    mutating func noteRemoval(of service: Service) throws {
         guard let stack = service.spec.stack, !service.spec.isOneTimeCommand else { return }
         guard let newest = snapshot.releases(of: stack).last else {
             let isEmpty = !snapshot.contains(Service.self) { $0.spec.stack == stack }
             if isEmpty, let record = get(StackSettings.self, stack), record.isBlank, record.parent == nil {
-                try retire(stack: stack, marks: marks)
+                try retire(stack: stack)
             }
             return
         }
@@ -241,7 +234,7 @@ extension Transaction {
                 || snapshot.contains(Service.self, where: { $0.spec.stack == stack && !$0.spec.isOneTimeCommand })
         else {
             // The record of a preview or a copy is needed to remove its networks and volumes.
-            if get(StackSettings.self, stack)?.parent == nil { try retire(stack: stack, marks: marks) }
+            if get(StackSettings.self, stack)?.parent == nil { try retire(stack: stack) }
             for release in snapshot.releases(of: stack) { try remove(release) }
             return
         }

@@ -18,9 +18,8 @@ extension StackSettings.Upstream {
     /// What a client has sent, with the stored credentials in place of those that it was not shown. The deploy key and the secret of the
     /// webhook are made once, and stay when the address changes.
     ///
-    /// - Parameter mayHaveWebhook: false while a manager is left that would serve the dashboard on the route of webhooks.
     /// - Throws: `Refusal` if a credential would go to another server than it was given for.
-    func completed(from former: Self?, mayHaveWebhook: Bool) throws(Refusal) -> Self {
+    func completed(from former: Self?) throws(Refusal) -> Self {
         var result = self
         if token == nil {
             guard let former, former.shownURL == url else {
@@ -36,7 +35,7 @@ extension StackSettings.Upstream {
             result.apiToken = former.apiToken
         }
         result.webhookSecret =
-            former?.webhookSecret ?? (token != nil && mayHaveWebhook ? Identifier.randomHex(bytes: 20) : nil)
+            former?.webhookSecret ?? (token != nil ? Identifier.randomHex(bytes: 20) : nil)
         result.sshKey = former?.sshKey
         result.deployKey = former?.deployKey
         if isSSH, result.sshKey == nil {

@@ -18,8 +18,7 @@ struct IdentityKeyLoop: Sendable {
         let loop = ControlLoop(to: "rotate the identity keys", on: api.clock, wokenBy: dispatcher.identityDemand)
         await loop.run(watching: [IdentityIssuer.self, ProxyConfiguration.self], in: api.store) {
             let isNeeded = await dispatcher.needsIdentitySigner
-            guard api.snapshot.identityIssuer != nil || isNeeded, api.proposer.reaches(level: CommandLevel.identities)
-            else { return nil }
+            guard api.snapshot.identityIssuer != nil || isNeeded else { return nil }
             try await api.maintainIdentityKeys()
             let snapshot = api.snapshot
             guard let record = snapshot.identityIssuer, let key = record.signingKey else { return nil }

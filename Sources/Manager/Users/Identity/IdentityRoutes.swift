@@ -28,7 +28,6 @@ enum IdentityRoutes {
     }
 
     private static func enable(_ settings: Settings, _ api: ClusterAPI) async throws {
-        try await requireManagers(api)
         if let url = settings.issuer {
             guard url.isEmpty || isIssuer(url) else {
                 throw Refusal(
@@ -48,7 +47,6 @@ enum IdentityRoutes {
     }
 
     private static func rotate(revoking: Bool, _ api: ClusterAPI) async throws {
-        try await requireManagers(api)
         let keys = try await api.generateIdentityKeys(
             revoking || api.snapshot.identityIssuer?.signingKey == nil ? 2 : 1)
         try await api.updateIdentityIssuer { record, now in
@@ -61,11 +59,5 @@ enum IdentityRoutes {
                         + "or add --revoke")
             }
         }
-    }
-
-    private static func requireManagers(_ api: ClusterAPI) async throws {
-        guard await api.operations.commandLevel() < CommandLevel.identities else { return }
-        throw HTTPError(
-            .serviceUnavailable, "not all managers support identities yet. Upgrade clusterd on all managers first")
     }
 }

@@ -4,7 +4,7 @@ import YAML
 /// The changes that users have made to a stack's source, which each release carries on.
 ///
 /// It has two parts that change independently: the user's override file, and the values that commands and the dashboard have set.
-/// These are a YAML document of their own at the end of `text`, so that clients and managers of version 0.5.0 apply and keep both.
+/// These are a YAML document of their own at the end of `text`.
 public struct StackOverride: Codable, Sendable, Equatable {
     /// An image that the override sets, and the source's image that it was chosen in place of.
     struct Replacement: Codable, Sendable, Equatable {
@@ -61,7 +61,7 @@ public struct StackOverride: Codable, Sendable, Equatable {
     public private(set) var revision = 0
     /// The images that it sets, by the names of the services.
     var replacements: [String: Replacement] = [:]
-    /// The hidden values, by the IDs of the leaves; nil if an earlier version has written the override. Needs `CommandLevel.variableUse`.
+    /// The hidden values, by the IDs of the leaves; nil if an earlier version has written the override.
     var originals: [String: Original]?
     /// Whether the user has just changed it. It is not stored, and neither are the next two.
     private(set) var isEdited = false
@@ -116,15 +116,6 @@ public struct StackOverride: Codable, Sendable, Equatable {
         }
         replace(by: new)
     }
-
-    /// Whether it is an edit by a client of version 0.5.0, which replaces the values of commands together with the file.
-    public func dropsCommandValues(of former: StackOverride) -> Bool {
-        revision > former.revision && !isEmpty && !former.commandValues.isEmpty && text != former.fileText
-            && text.cut(bytes: Self.marker).after == nil
-    }
-
-    /// Drops the members that managers before `CommandLevel.variableUse` refuse.
-    public mutating func reduceToEarlierFormat() { originals = nil }
 
     private mutating func replace(by new: String) {
         guard new != text else { return }

@@ -144,7 +144,7 @@ public struct StackService: Codable, Sendable {
     public var spec: ServiceSpec
     /// By the names of services in the file.
     public var dependencies: [String: Condition] = [:]
-    /// The dependencies with `required: false`. Nil for managers before `CommandLevel.stackOwners`, as is the next.
+    /// The dependencies with `required: false`.
     public var optionalDependencies: [String]?
     /// The dependencies with `restart: true`.
     public var restartsWith: [String]?

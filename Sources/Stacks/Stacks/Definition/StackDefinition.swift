@@ -15,8 +15,6 @@ package struct StackDefinition: Sendable {
     private let overrideVariableNames: Set<String>
     /// The stack's variables.
     private let variables: [String: StackSettings.Variable]
-    /// See `PushSettings.tracksVariables`.
-    private let tracksVariables: Bool
     /// The stack's logins, as `StackSettings.logins` has them.
     package let logins: [String: String]
 
@@ -30,7 +28,6 @@ package struct StackDefinition: Sendable {
         revision: String? = nil, projectPaths: [String] = []
     ) throws(ComposeError) {
         variables = settings?.stack.variables ?? [:]
-        tracksVariables = settings?.tracksVariables == true
         logins = settings?.stack.logins ?? [:]
         let values = variables.mapValues(\.value)
         var (project, withFile, override) = (given, given, settings?.override)
@@ -49,7 +46,6 @@ package struct StackDefinition: Sendable {
         let replaced = given.files(replacedIn: project, of: name, from: sources)
         let kept = given.externalizing(replaced + stack.files)
         overridden = override?.compare(kept, withFile: withFile, result: project.externalizing(stack.files)) ?? []
-        if !tracksVariables { override?.reduceToEarlierFormat() }
         self.override = override
         // Like the override, connections always have the current values of their variables.
         overrideVariableNames = project.overrideVariableNames.union(
@@ -78,7 +74,7 @@ package struct StackDefinition: Sendable {
         if let record = settings?.stack {
             stack.share(labels: (record.owner?.team?.labels ?? [:]).merging(record.labels) { $1 })
         }
-        if tracksVariables { stack.omissions += overridden.compactMap { $0.omission(in: name) } }
+        stack.omissions += overridden.compactMap { $0.omission(in: name) }
         stack.omissions += hidden.map { variable in
             Omission(
                 "the stored variable \(variable), because this deployment's environment has another value",
@@ -198,12 +194,8 @@ package struct StackDefinition: Sendable {
         release.override = override
         release.stack.dropOptionsOfFormerRoutes(setBy: override)
         release.sourceContent = source
-        if tracksVariables {
-            release.knowsBasis = true
-            release.variableUse = source.variableUse?.adding(override: overrideVariableNames, variables)
-        } else {
-            release.sourceContent?.reduceToEarlierFormat()
-        }
+        release.knowsBasis = true
+        release.variableUse = source.variableUse?.adding(override: overrideVariableNames, variables)
         release.variableNames = variableNames.union(source.knownVariableNames ?? receivedVariableNames).sorted()
         return release
     }

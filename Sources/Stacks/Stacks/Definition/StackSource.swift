@@ -20,7 +20,7 @@ package struct StackSource: Codable, Sendable, Equatable {
     /// The host that the stack gets if it has no route.
     var host: String?
     package var template: AppTemplate?
-    /// The variables that `project` has. Needs `CommandLevel.variableUse`, as do the next three.
+    /// The variables that `project` has.
     var variableUse: VariableUse?
     /// Nil for a commit, which is built again instead.
     var inputs: ProjectInputs?
@@ -108,14 +108,6 @@ package struct StackSource: Codable, Sendable, Equatable {
         hiddenValues = Set(sources.hiddenValues).sorted()
         variableUse?.add(newlyRead: result.variableNames, from: variables)
         return notices
-    }
-
-    /// Drops the members that managers before `CommandLevel.variableUse` refuse.
-    mutating func reduceToEarlierFormat() {
-        variableUse = nil
-        inputs = nil
-        placedMounts = nil
-        unplacedMounts = nil
     }
 
     enum CodingKeys: String, CodingKey {

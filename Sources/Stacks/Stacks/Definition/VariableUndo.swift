@@ -34,6 +34,6 @@ package struct VariableUndo: Codable, Sendable, Equatable {
 }
 
 extension ReleaseSpec {
-    /// Has the leader restore the variables if the release fails. Managers before `CommandLevel.variableUse` cannot.
-    package mutating func restoreOnFailure(_ undo: VariableUndo?) { variableUndo = knowsBasis == nil ? nil : undo }
+    /// Has the leader restore the variables if the release fails.
+    package mutating func restoreOnFailure(_ undo: VariableUndo?) { variableUndo = undo }
 }

@@ -16,8 +16,8 @@ extension ProjectPlaces {
         if stack.relativeSources.keys.contains(where: stack.writes) {
             do {
                 listed = Set(try await engine.fetch([VolumeSummary].self, ["cluster", "volumes"]).map(\.name))
-            } catch let error as EngineError where [403, 404].contains(error.status) {
-                // The caller may not list volumes, or the managers are of an earlier version.
+            } catch let error as EngineError where error.status == 403 {
+                // The caller may not list volumes.
             }
         }
         return try ProjectPlaces(

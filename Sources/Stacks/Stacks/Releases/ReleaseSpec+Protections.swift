@@ -88,7 +88,7 @@ extension ReleaseSpec {
         return spec.publicTargetPorts
     }
 
-    /// An earlier clusterctl keeps weaker protections, and a rollback may return to an edit that has kept one.
+    /// A client may send weaker protections, and a rollback may return to an edit that has kept one.
     private mutating func restoreDefinedProtections(beside present: [Service]) {
         guard defined != nil else { return }
         let protections = definedProtections

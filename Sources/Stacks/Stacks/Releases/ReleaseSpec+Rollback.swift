@@ -52,7 +52,7 @@ extension ReleaseSpec {
             if let replaced = failed.replacedSpecs?[name] {
                 if before[name] == nil { stack.adopt(replaced) } else { replace(replaced) }
             } else if let before = before[name], let after = after[name] {
-                // Managers before `CommandLevel.stackBasis` keep no `replacedSpecs`.
+                // `replacedSpecs` has only changed services, and releases stored before version 0.6.0 lack it.
                 let isChanged = failed.changed.contains(name)
                 replace(isChanged ? try service.spec.applying(changesFrom: after, to: before) : service.spec)
                 if failed.images[name] == nil, failed.spared.contains(name) { images[name] = nil }
@@ -112,18 +112,13 @@ extension ReleaseSpec {
     }
 
     /// The same rollback for a stack whose data returns too.
-    ///
-    /// It spares no one-time service, even if these then run. A migration that stayed as the undone release has it would not run at the
-    /// next deployment of that release, although the data needs it again.
     package var withData: ReleaseSpec {
         var rollback = self
-        rollback.spared.removeAll(where: sparedOneTimeServices.contains)
-        rollback.sparedOneTimeServices = []
         rollback.reason += " with data"
         return rollback
     }
 
-    /// Keeps a deployment without builds from running a withdrawn image. A rollback before `CommandLevel.stackBasis` leaves that image
+    /// Keeps a deployment without builds from running a withdrawn image. A rollback stored before version 0.6.0 leaves that image
     /// in a one-time service, and a deployment keeps the digest that a service has.
     package mutating func avoidWithdrawnImages(since basis: StackBasis, present: [Service]) {
         guard basis.releases.last(where: { $0.isRollback || $0.state == .failed })?.isRollback == true,

@@ -96,7 +96,7 @@ package struct ReleaseSpec: Codable, Sendable {
     package var template: AppTemplate?
     /// The address or folder that the user has named for the template; nil for the cluster's templates.
     package var templateOrigin: String?
-    /// Nil from clients and managers before `CommandLevel.stackOwners`, as are the next five.
+    /// The changes that users have made to the stack's source.
     package var override: StackOverride?
     /// The source, on its way to the managers.
     package var sourceContent: StackSource?
@@ -115,24 +115,22 @@ package struct ReleaseSpec: Codable, Sendable {
     var formerDefinitions: [String: ServiceSpec] = [:]
     /// Whether it brings services back as they ran. A release that has failed halfway may have left a route with two of them.
     package var sharesRoutes = false
-    /// The one-time services that a rollback leaves as they are, because not all managers know `restored`.
-    package var sparedOneTimeServices: [String] = []
     /// The one-time services that a rollback or a restore writes without running them; otherwise empty. Only the
-    /// leader sets it and the next two, which are nil before `CommandLevel.stackBasis`.
+    /// leader sets it and the next two.
     package var restored: [String]?
     /// For a release that `keepsChanges`: the services that it changes as they were before, by their names.
     package var replacedSpecs: [String: ServiceSpec]?
     /// See `StackRelease.incomplete`.
     package var incomplete: Int?
-    /// The ID of its own `--renew-anon-volumes`. The leader sets it. Needs `CommandLevel.seedUpdates`.
+    /// The ID of its own `--renew-anon-volumes`. The leader sets it.
     package var renewal: String?
-    /// The services whose registry failed when it was asked for their digest; sorted. Needs `CommandLevel.imageChecks`.
+    /// The services whose registry failed when it was asked for their digest; sorted.
     package var unresolved: [String]?
-    /// The values of the variables that it has. The API never shows them. Needs `CommandLevel.variableUse`.
+    /// The values of the variables that it has. The API never shows them.
     package var variableUse: VariableUse?
-    /// True from a client that starts edits from the definition in force. It is not stored. Needs `CommandLevel.variableUse`.
+    /// Not stored. Without it, a leader of version 0.6.0 refuses the edit of a half-deployed stack.
     package var knowsBasis: Bool?
-    /// The stored change of variables that it deploys. The API never shows it. Needs `CommandLevel.variableUse`.
+    /// The stored change of variables that it deploys. The API never shows it.
     package var variableUndo: VariableUndo?
 
     /// The release as the API shows it to those who may read the stack.

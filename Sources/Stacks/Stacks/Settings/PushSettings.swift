@@ -9,12 +9,12 @@ package struct PushSettings: Codable, Sendable {
     package var stack: StackSettings
     /// Without the domain if the caller may not use the stack's host in it.
     package var cluster: GitSettings
-    /// The ports of the proxy; nil from managers of an earlier version.
+    /// The ports of the proxy.
     package var listeners: ProxyListeners?
     package var readsTraefikLabels: Bool?
     /// The address of the stack's webhook; nil if it has none, or the dashboard has no host.
     package var webhookURL: String?
-    /// The one in force; nil for a preview, and from managers before `CommandLevel.stackOwners`.
+    /// The one in force; nil for a preview.
     package var override: StackOverride?
     /// The services that an edit of the override can change, because the managers have their source.
     package var editableServices: [String]?
@@ -24,10 +24,10 @@ package struct PushSettings: Codable, Sendable {
     package var grantedNetworks: [String]?
     /// For a preview or a staging stack, the running services of its stack. The client adds them.
     package var parentServices: [ServiceSpec] = []
-    /// See `ProjectSources.sharesDigests`; nil from managers of an earlier version.
+    /// See `ProjectSources.sharesDigests`.
     package var sharesDigests: Bool?
-    /// True if all managers have `CommandLevel.variableUse`.
-    package var tracksVariables: Bool?
+    /// Always true. Without it, clusterctl 0.6.0 sends no `ReleaseSpec.variableUse`.
+    package var tracksVariables: Bool? = true
     /// The status of each variable in the definition in force; nil if that is unknown, or the stack is not deployed.
     package var variableStatuses: [String: VariableUse.Status]?
     /// The two parts of `override`, for the dashboard.
@@ -92,10 +92,6 @@ extension EngineClient {
             var edited = former.stack
             try edit(&edited)
             guard edited != former.stack else { return false }
-            // Managers before version 0.4.0 send no listeners, and would drop the setting without an error.
-            guard former.listeners != nil || !edited.needsCurrentManagers else {
-                throw Failure("the managers do not support this setting yet", hint: "Upgrade all managers first.")
-            }
             try await call(.post, ["cluster", "stacks", stack, "settings"], json: edited)
             return true
         }

@@ -64,13 +64,6 @@ extension StackSettings {
         }
     }
 
-    /// Whether it has a member that managers before version 0.4.0 would drop.
-    package var needsCurrentManagers: Bool {
-        [variables, previewVariables].joined().contains { $0.value.isHidden } || folder != nil || logins != nil
-            || imageWebhookSecret != nil || previewOptions != nil || staging != nil
-            || upstream.map { $0.isSSH || $0.tags != nil || $0.apiURL != nil } == true
-    }
-
     private static func validate(_ options: PreviewOptions) throws(Failure) {
         if let name = (options.shared + [options.auth].compactMap(\.self)).first(where: {
             !isVariableName($0) && !ObjectName.isValid($0)

@@ -5,7 +5,6 @@ public struct AlertReceiver: Codable, Sendable, Equatable {
         case webhook, slack, ntfy, mail, alertmanager
         /// Gets no alerts, but a request every minute. The receiver raises the alarm when they stop.
         case ping
-        /// These need `CommandLevel.chatReceivers`.
         case discord, telegram, teams
     }
 
@@ -27,7 +26,7 @@ public struct AlertReceiver: Codable, Sendable, Equatable {
     public var to: [String]?
     /// The lowest severity that it gets; nil for all.
     public var severity: Alert.Severity?
-    /// The stacks whose alerts and news it gets; nil for everything. This and the next three need `CommandLevel.chatReceivers`.
+    /// The stacks whose alerts and news it gets; nil for everything.
     public var stacks: [String]?
     public var news: [News]?
     /// A Go template for the body of a webhook. It may hold a key, so it is empty in answers of the API.
@@ -40,9 +39,6 @@ public struct AlertReceiver: Codable, Sendable, Equatable {
     public init(name: String, format: Format, url: String) {
         (self.name, self.format, self.url) = (name, format, url)
     }
-
-    /// Whether it has a setting that managers below `CommandLevel.chatReceivers` would drop.
-    public var hasLaterSettings: Bool { stacks != nil || news != nil || template != nil || greeting != nil }
 
     enum CodingKeys: String, CodingKey {
         case name = "Name"

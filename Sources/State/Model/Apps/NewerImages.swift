@@ -2,7 +2,7 @@ public import Platform
 
 /// What the registry of a service's image had at the last look, and what the automatic update has made of it.
 public struct NewerImages: ClusterObject {
-    /// Why a row has no answer of a registry. Needs `CommandLevel.imageChecks`.
+    /// Why a row has no answer of a registry.
     public enum Gap: String, Codable, Sendable {
         /// The image was built, loaded or pushed in the cluster, or the files name its digest.
         case exempt

@@ -10,7 +10,7 @@ public struct VolumeBackupRequest: Codable, Sendable, Equatable {
         public var parent: String?
         /// Whether its containers may be paused.
         public var mayPause: Bool
-        /// For a folder: the node counts its bytes first, and reads no file if there are more. Needs `DispatchLevel.folders`.
+        /// For a folder: the node counts its bytes first, and reads no file if there are more.
         public var sizeLimit: Int64?
 
         public init(name: String, tags: [String], parent: String?, mayPause: Bool) {
@@ -24,7 +24,7 @@ public struct VolumeBackupRequest: Codable, Sendable, Equatable {
     public var items: [Item]
     /// The shell commands that run first, by the ID of the container.
     public var commands: [String: String]
-    /// How long each of them may run. Nodes of earlier versions allow six hours.
+    /// How long each of them may run.
     public var commandSeconds: [String: Int64]?
 
     public init(_ items: [Item], commands: [String: String], to repository: BackupRepository) {

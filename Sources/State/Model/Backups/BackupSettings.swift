@@ -48,7 +48,7 @@ public struct BackupSettings: Codable, Sendable, Equatable {
     public var hasWeeklyDrills: Bool?
     /// Whether workers can only add to the target, through the leader. Nil until that was chosen or found to work.
     public var isAppendOnly: Bool?
-    /// The schedule and retention of single stacks, by stack name. Needs `CommandLevel.stackBackups`.
+    /// The schedule and retention of single stacks, by stack name.
     public var stacks: [String: StackPlan]?
     /// Only in an update: whether `status` says that data has no backups while these are not set up.
     public var hasReminder: Bool?

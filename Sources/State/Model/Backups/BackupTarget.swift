@@ -131,7 +131,7 @@ public struct BackupRepository: Codable, Sendable, Equatable {
     public var key: Key
     /// The host name of all snapshots.
     public var clusterID: String
-    /// True if `target` has no credentials, and the node uses the leader's gateway. Needs `DispatchLevel.backupGateway`.
+    /// True if `target` has no credentials, and the node uses the leader's gateway.
     public var isThroughLeader: Bool?
 
     public init(_ name: Name, of target: BackupTarget, key: Key, clusterID: String) {

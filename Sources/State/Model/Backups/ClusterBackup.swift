@@ -36,7 +36,7 @@ public struct ClusterBackup: ClusterObject {
     public var phase = Phase.running
     /// The record of the only volume that was asked for; nil for all volumes.
     public var volumeID: String?
-    /// The only stack whose data it saves. Needs `CommandLevel.folders`.
+    /// The only stack whose data it saves.
     public var stack: String?
     /// The IDs of the newest `VolumeBackup` of each volume. Earlier ones stand in for volumes that this backup has not saved.
     public var volumeBackups: [String] = []
@@ -49,11 +49,11 @@ public struct ClusterBackup: ClusterObject {
     public var removalError: String?
     /// The images that it was to save. Only the newest backup keeps this list.
     public var images: [BackupImage]?
-    /// The stacks in its state, without previews. Needs `CommandLevel.stackOwners`.
+    /// The stacks in its state, without previews.
     public var stacks: [String]?
     /// The result of the last check of its state and images.
     public var reading: BackupDamage.Reading?
-    /// The name under which a user has pinned it. Retention removes no pinned backup. Needs `CommandLevel.pinsAndUndo`.
+    /// The name under which a user has pinned it. Retention removes no pinned backup.
     public var pin: String?
 
     public var name: String? { nil }

@@ -85,7 +85,7 @@ public struct Drill: ClusterObject {
     public var awaitedServiceIDs: [String] = []
     /// The reading of the managers' state and the images of its backup; nil until it has ended, or if they were read before.
     public var stateCheck: Check?
-    /// True until the copy has the keys of the backup; nil if it needs none. Needs `CommandLevel.taskDiscovery`.
+    /// True until the copy has the keys of the backup; nil if it needs none.
     public var awaitsKeys: Bool?
     /// Whether its result can be `partial` at best.
     public var isPartial = false

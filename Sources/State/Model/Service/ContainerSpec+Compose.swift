@@ -1,6 +1,6 @@
 import Platform
 
-/// Settings of Compose files for which Swarm's services have no member. They are labels of the container, which earlier nodes ignore.
+/// Settings of Compose files for which Swarm's services have no member. They are labels of the container.
 extension ContainerSpec {
     /// The start of these labels.
     package static let optionLabelPrefix = "martlet.stack.option."

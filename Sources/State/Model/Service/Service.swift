@@ -50,7 +50,7 @@ public struct Service: SpecifiedObject {
     /// Set on all services of a stack that has the label `ServiceSleep.label`. An extra field.
     public var sleep: ServiceSleep?
     /// True if a rollback has restored the definition of this one-time service. It gets no task until the settings of its tasks change.
-    /// An extra field, which needs `CommandLevel.stackBasis`.
+    /// An extra field.
     public var isRestored: Bool?
     /// Only in answers to `GET /services?status=true`.
     public var serviceStatus: ServiceStatus?

@@ -1,6 +1,6 @@
 public import Platform
 
-/// The state of a service in a stack that sleeps when it is idle (docs/design/sleep.md). Needs `CommandLevel.sleep`.
+/// The state of a service in a stack that sleeps when it is idle (docs/design/sleep.md).
 public struct ServiceSleep: Codable, Sendable, Equatable {
     /// The steps from running to sleep and back, in their order.
     public enum Phase: String, Codable, Sendable {

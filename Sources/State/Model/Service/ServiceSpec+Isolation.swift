@@ -6,14 +6,6 @@ extension ServiceSpec {
         isPolicyLabel(key) || Isolation.labelNames.contains(key)
     }
 
-    /// Whether it asks for a confinement that managers below `CommandLevel.isolation` would ignore.
-    public var isConfined: Bool {
-        isolation.mapsUsers
-            || [labels, taskTemplate.containerSpec?.labels].contains {
-                $0?.keys.contains(where: Self.isConfiningLabel) == true
-            }
-    }
-
     /// The isolation that the labels ask for, or else the container's options.
     public var isolation: Isolation {
         Isolation(labels: labels).completed(by: Isolation(taskTemplate.containerSpec?.hostOptions))

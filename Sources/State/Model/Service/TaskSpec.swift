@@ -42,7 +42,7 @@ public struct TaskSpec: Codable, Sendable, Equatable {
 /// A container on networks of the cluster that users of one node made (Engine API `NetworkAttachmentSpec`).
 public struct ContainerAttachment: Codable, Sendable, Equatable {
     public var containerID: String
-    /// Addresses that its user chose, by network. Managers of earlier versions do not know them.
+    /// Addresses that its user chose, by network.
     public var addresses: [String: String]?
 
     public init(containerID: String, addresses: [String: String]? = nil) {

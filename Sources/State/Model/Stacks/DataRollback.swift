@@ -1,4 +1,4 @@
-/// How far a rollback has come with the data of its stack. Needs `CommandLevel.folders`.
+/// How far a rollback has come with the data of its stack.
 public struct DataRollback: Codable, Sendable, Equatable {
     /// The phases in their order.
     public enum Phase: String, Codable, Sendable {

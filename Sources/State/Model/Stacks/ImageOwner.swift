@@ -2,7 +2,7 @@ public import Platform
 
 /// The stack that the images of a repository belong to. Deployers of other stacks can neither read nor replace them.
 ///
-/// It outlives the stack for as long as the images do, so that the stack can be built again. Needs `CommandLevel.stackOwners`.
+/// It outlives the stack for as long as the images do, so that the stack can be built again.
 public struct ImageOwner: ClusterObject {
     /// The body of `POST /cluster/images/owners`.
     public struct Request: Codable, Sendable {

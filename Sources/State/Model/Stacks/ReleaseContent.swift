@@ -15,8 +15,7 @@ public struct ReleaseContent: ClusterObject {
     public var updatedAt: Timestamp
     /// The JSON of a `ReleaseSpec`, without the data of secrets and configs.
     public var spec: Base64Bytes
-    /// The rights that its author had, with which automatic updates go on; nil for an author who may do everything. Needs
-    /// `CommandLevel.stackOwners`.
+    /// The rights that its author had, with which automatic updates go on; nil for an author who may do everything.
     public var policy: AccessPolicy?
 
     public var name: String? { nil }

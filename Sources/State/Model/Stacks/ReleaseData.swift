@@ -1,6 +1,6 @@
 public import Platform
 
-/// The data of a stack as it was saved before a release changed an image or ran a one-time service. Needs `CommandLevel.folders`.
+/// The data of a stack as it was saved before a release changed an image or ran a one-time service.
 public struct ReleaseData: Codable, Sendable, Equatable {
     /// A volume or a folder of the stack.
     public struct Place: Codable, Sendable, Equatable {

@@ -53,9 +53,9 @@ public struct StackRelease: ClusterObject {
     public var reason: String
     public var source: Source?
     /// For a release from local files: the commit that was checked out, with `dirtySuffix` if files differed from it. Unlike `source`,
-    /// the managers do not have this commit. Needs `CommandLevel.stackBasis`.
+    /// the managers do not have this commit.
     public var checkout: String?
-    /// The ID of the template that the stack is installed from. Needs `CommandLevel.apps`.
+    /// The ID of the template that the stack is installed from.
     public var template: String?
     /// The images of its services, with digests where these are known. Sorted.
     public var images: [String] = []
@@ -63,7 +63,7 @@ public struct StackRelease: ClusterObject {
     public var builtImages: [String] = []
     /// The names of its services, and of the others that it keeps. Nil if an earlier version has written it.
     public var services: [String]?
-    /// The names of the services that others await as healthy; nil for none. Needs `CommandLevel.firstStarts`.
+    /// The names of the services that others await as healthy; nil for none.
     public var healthyDependencies: [String]?
     /// The names of its secrets and configs.
     public var files: [String] = []
@@ -81,14 +81,13 @@ public struct StackRelease: ClusterObject {
     public var data: ReleaseData?
     /// Nil unless it is a rollback with data.
     public var dataRollback: DataRollback?
-    /// The name of the file in which the managers keep its source. Needs `CommandLevel.stackOwners`, as does `hazards`.
+    /// The name of the file in which the managers keep its source.
     public var sourceID: String?
     /// The effects that need a user's agreement, such as a route that loses its login; nil for none.
     public var hazards: [String]?
     /// The limit of each of its waits in nanoseconds; nil for `defaultTimeout`.
     public var timeout: Int64?
     /// For a release that leaves the stack half deployed, such as an edit: the failed release that is neither completed nor taken back.
-    /// Needs `CommandLevel.stackBasis`.
     public var incomplete: Int?
 
     /// The limit of each wait, unless the user has chosen one.

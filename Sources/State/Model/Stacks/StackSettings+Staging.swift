@@ -1,6 +1,5 @@
 extension StackSettings {
     /// Marks a stack as the lasting, isolated copy of another one. The mark stays for as long as the stack or its data exists.
-    /// Needs `CommandLevel.staging`.
     public struct Staging: Codable, Sendable, Equatable {
         /// The command that removes personal data from a fresh copy.
         public struct Anonymizer: Codable, Sendable, Equatable {

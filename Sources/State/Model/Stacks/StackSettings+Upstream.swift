@@ -59,7 +59,7 @@ extension StackSettings {
         public var waiting: [String: String]?
         /// For each of these branches: the commit that a user has allowed to run on a copy of the stack's data.
         public var approved: [String: String]?
-        /// The statuses that the git host has not taken yet, the newest first. Needs `CommandLevel.imageChecks`.
+        /// The statuses that the git host has not taken yet, the newest first.
         public var unsentStatuses: [CommitStatus]?
         /// The ID of the git tree that `StackSettings.folder` has in `commit`.
         public var tree: String?

@@ -2,7 +2,7 @@ public import Platform
 
 /// The record of a stack: its owner, its variables, and how git deploys it.
 public struct StackSettings: ClusterObject {
-    /// Whom a stack belongs to. Needs `CommandLevel.stackOwners`.
+    /// Whom a stack belongs to.
     public struct Owner: Codable, Sendable, Equatable, CustomStringConvertible {
         /// Nil for the administrators. The stack's services have the trust of this team in routes, groups and network policies.
         public var team: Team?
@@ -71,7 +71,7 @@ public struct StackSettings: ClusterObject {
         }
     }
 
-    /// The data of a stack's previews, who may visit them, and when they sleep. Needs `CommandLevel.gitHosts`.
+    /// The data of a stack's previews, who may visit them, and when they sleep.
     public struct PreviewOptions: Codable, Sendable, Equatable {
         /// Whether new previews start with a copy of the stack's data.
         public var copiesData = false
@@ -119,7 +119,7 @@ public struct StackSettings: ClusterObject {
     public var upstream: Upstream?
     public var preview: Preview?
     public var staging: Staging?
-    /// The secret of the webhook that starts a look for newer images. Needs `CommandLevel.apps`.
+    /// The secret of the webhook that starts a look for newer images.
     public var imageWebhookSecret: String?
     /// The team's token that has chosen `labels`; nil if an administrator has chosen or confirmed them. An administrator's request
     /// confirms them with an empty text.
@@ -127,10 +127,10 @@ public struct StackSettings: ClusterObject {
     /// Nil before the first deployment. The managers set it, and ignore it in requests.
     public var owner: Owner?
     /// The IDs of the networks that its deployers may attach its services to without reading them; sorted. The managers set it, and
-    /// ignore it in requests. Needs `CommandLevel.networkGrants`.
+    /// ignore it in requests.
     public var grantedNetworks: [String]?
     /// Marks the record of a removed stack, which keeps its variables until its data is deleted. It has the named volumes that the
-    /// services mounted, because external ones lack the stack's label. The managers set it. Needs `CommandLevel.variableUse`.
+    /// services mounted, because external ones lack the stack's label. The managers set it.
     public var keptForVolumes: [String]?
 
     public var name: String? { nil }

@@ -13,12 +13,11 @@ public enum RouteLabels {
     /// Whether a service has any of these labels.
     public static func areIn(_ labels: [String: String]?) -> Bool { labels?.keys.contains(where: isLabel) ?? false }
 
-    /// Whether the labels ask for a login or a route for TCP, which earlier managers would take for a mistake.
-    public static func needLevelOne(_ labels: [String: String]?) -> Bool {
+    /// Whether the labels ask for a TCP route.
+    public static func haveTCPRoute(_ labels: [String: String]?) -> Bool {
         (labels ?? [:]).contains { label, value in
-            guard isLabel(label), let parts = parts(of: label) else { return false }
-            return parts.option.map { $0.hasPrefix("login") || $0.hasPrefix("forward-auth") || $0 == "proxy-protocol" }
-                ?? RouteValue.list(value).contains { tcpPorts(in: $0) != nil }
+            guard isLabel(label), let parts = parts(of: label), parts.option == nil else { return false }
+            return RouteValue.list(value).contains { tcpPorts(in: $0) != nil }
         }
     }
 

@@ -13,20 +13,17 @@ struct ClusterForwarding: Sendable {
     private let noLeader: any Error
     private let leaderWait: Duration
     private let time: any TimeSource
-    /// The names of the managers that run an earlier version than this node.
-    private let olderManagers: @Sendable () async -> [String]
     /// The manager that answers at this moment.
     private let authority: @Sendable () async throws -> ClusterAuthority
 
     init(
         noLeader: any Error = ClusterForwarding.noLeader, leaderWait: Duration = Limits.leaderWait,
-        time: any TimeSource, olderManagers: @escaping @Sendable () async -> [String] = { [] },
+        time: any TimeSource,
         authority: @escaping @Sendable () async throws -> ClusterAuthority
     ) {
         self.noLeader = noLeader
         self.leaderWait = leaderWait
         self.time = time
-        self.olderManagers = olderManagers
         self.authority = authority
     }
 
@@ -50,8 +47,7 @@ struct ClusterForwarding: Sendable {
                 do { return try await handler(request) } catch is Unconfirmed { break }
             case .leader(let client) where request.peer.nodeID == nil:
                 do {
-                    let response = try await whileLeading(client) { try await HTTPProxy.forward(request, to: client) }
-                    return try await explain(response)
+                    return try await whileLeading(client) { try await HTTPProxy.forward(request, to: client) }
                 } catch let error where Self.mayRepeat(request, after: error) && time.monotonic < deadline {
                     // The leader went away between two heartbeats: another will be known in a moment.
                     break
@@ -65,12 +61,6 @@ struct ClusterForwarding: Sendable {
             guard time.monotonic < deadline else { throw noLeader }
             try await time.pause(for: Limits.leaderPoll)
         }
-    }
-
-    /// The response of another manager, with advice if it may have refused the request because of its version.
-    private func explain(_ response: HTTPResponse) async throws -> HTTPResponse {
-        let older = response.status == .notImplemented ? await olderManagers() : []
-        return older.isEmpty ? response : try await response.suggestingUpgrade(of: older.joined(separator: ", "))
     }
 
     /// Waits for the leader's answer for as long as it leads. The connection to a leader that is cut off stays open for minutes.

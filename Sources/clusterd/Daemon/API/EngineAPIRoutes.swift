@@ -63,16 +63,19 @@ enum EngineAPIRoutes {
             routes.intercept(.post, "/services/create") { try await names.respond(to: $0) }
             routes.intercept(.post, "/services/{id}/update") { try await names.respond(to: $0) }
             routes.intercept(.post, "/cluster/services/plan") { try await names.plan($0) }
-            let releases = ReleaseImages(names: names, cluster: cluster) {
-                await node.reaches(level: CommandLevel.imageChecks)
-            }
+            let releases = ReleaseImages(names: names, cluster: cluster)
             routes.intercept(.post, "/cluster/stacks/{name}/releases") { try await releases.respond(to: $0) }
         } else {
             routes.intercept(.get, "/cluster/images") { _ in
                 throw HTTPError(.notImplemented, "this node runs with --share-images off. Ask another manager")
             }
         }
-        FeatureCheck(node: node).intercept(in: &routes)
+        for pattern in NewSettings.patterns {
+            let handler = routes.route(.post, pattern).handler
+            routes.intercept(.post, pattern) { request in
+                try await handler(NewSettings.current.check(request) { await node.membership?.manager?.store.snapshot })
+            }
+        }
         networks.interceptServices(in: &routes)
         return routes.all.map(ImageGuard(node: node).guarding)
     }

@@ -19,8 +19,6 @@ struct ReleaseImages: Sendable {
 
     let names: ServiceImageNames
     let cluster: ClusterForwarding
-    /// Whether all managers know `ReleaseSpec.unresolved`.
-    let keepsUnresolved: @Sendable () async -> Bool
 
     func respond(to given: HTTPRequest) async throws -> HTTPResponse {
         // A manager has done so.
@@ -28,7 +26,6 @@ struct ReleaseImages: Sendable {
         var release = try await given.decode(ReleaseSpec.self, upTo: ReleaseSpec.Limits.requestBytes)
         do { try release.validate(as: try given.capture("name")) } catch { throw HTTPError(.badRequest, "\(error)") }
         let warnings = try await resolve(&release)
-        if await !keepsUnresolved() { release.unresolved = nil }
         var request = given
         request.headers["Content-Length"] = nil
         request.body = HTTPBody(try JSON.encode(release))

@@ -88,11 +88,11 @@ struct ImageGuard: Sendable {
         return limit.adding(own: new)
     }
 
-    /// Nil for other callers, for a request that a manager has checked, and while a manager is left that keeps no owners.
+    /// Nil for other callers, for a request that a manager has checked, and on a worker.
     private func limit(of request: HTTPRequest) async -> ImageLimit? {
         guard request.peer.nodeID == nil, let id = request.headers[AccessToken.callerField],
             let tokens = node.discovery.tokens,
-            tokens.tokens[id]?.roles != nil, await node.reaches(level: CommandLevel.stackOwners)
+            tokens.tokens[id]?.roles != nil, await node.membership?.manager != nil
         else { return nil }
         return tokens.view(ofToken: id)?.imageLimit
     }

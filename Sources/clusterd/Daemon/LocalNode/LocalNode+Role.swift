@@ -69,26 +69,9 @@ extension LocalNode {
         }
     }
 
-    /// Whether this node is a manager, and all managers have this `CommandLevel`.
-    func reaches(level: Int) async -> Bool { await membership?.manager?.members.level().level ?? 0 >= level }
-
-    /// Whether services may have digests in their images: all managers have to know them. True outside a cluster.
-    var takesImageDigests: Bool {
-        get async {
-            guard let role = await membership?.manager else { return true }
-            return role.members.level().level >= CommandLevel.imageDigests
-        }
-    }
-
     /// Forwards requests to the leader.
     nonisolated func makeForwarding() -> ClusterForwarding {
-        ClusterForwarding(
-            time: time, olderManagers: { await self.olderManagers() }, authority: { try await self.clusterAuthority() })
-    }
-
-    private func olderManagers() async -> [String] {
-        guard let (level, lagging) = await membership?.manager?.members.level() else { return [] }
-        return level < CommandLevel.current ? lagging : []
+        ClusterForwarding(time: time, authority: { try await self.clusterAuthority() })
     }
 
     /// Resolves the images of services with what this node and the leader know.
@@ -96,7 +79,7 @@ extension LocalNode {
         let cluster = makeForwarding()
         return ServiceImageNames(
             images: images, leader: { try await cluster.respond(to: $0) },
-            takesDigests: { await self.takesImageDigests }, pushed: { await self.repositories.digest(of: $0) })
+            takesDigests: { true }, pushed: { await self.repositories.digest(of: $0) })
     }
 
     /// The `Swarm` header of `/_ping`.

@@ -94,21 +94,6 @@ import Testing
         try again.close()
     }
 
-    /// While a cluster is upgraded: a manager of the version before the catalog.
-    @Test func anEarlierManagerTakesTheSnapshotOfAStateWithoutEntries() async throws {
-        let earlier = Schema(
-            tables: Schema.clusterTables, kinds: DiscoverySchema.kinds.filter { $0.level < CommandLevel.catalog },
-            parts: [KeyValueState.self, SessionState.self])
-        _ = try await member.ask(.put, "/v1/kv/a", "1")
-        let copy = Store(schema: earlier)
-        try copy.restore(member.store.snapshotBytes().bytes)
-        #expect(copy.digest == member.store.digest)
-        let refusing = LevelledProposer(member, schema: LoneMember.schema) { (CommandLevel.catalog - 1, ["host2"]) }
-        let command = CatalogCommand.command([.put(.node(CatalogNode(name: "n", address: "")))]).encoded
-        await #expect(throws: StoreError.self) { try await refusing.propose(command) }
-        #expect(state.count == 0)
-    }
-
     @Test func changesAreReadAsTheyWereWritten() throws {
         var service = CatalogService(
             node: "n", id: "i", name: "web", tags: ["a", ""], address: "h", port: 80, meta: ["k": "v", "l": ""],

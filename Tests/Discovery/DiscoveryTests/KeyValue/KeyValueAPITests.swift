@@ -67,15 +67,13 @@ import Testing
         #expect(try await waiting.index == before.0 + 1)
     }
 
-    /// What managers of earlier versions understand does what it did there.
+    /// Old logs have this kind, and must be applied with the same result.
     @Test func theOlderKindCountsEveryWrite() async throws {
         let member = try LoneMember()
         let command = KeyValueCommand.command(.set, key: Array("k".utf8), value: [1])
         let older = Command(kind: "kv", payload: Array(command.payload))
         for _ in 0..<3 { _ = try await member.propose(older.encoded) }
         #expect(try await member.ask(.get, "/v1/kv/k").index == 3)
-        #expect(DiscoverySchema.kinds.first { $0.name == command.kind }?.former == "kv")
-        #expect(DiscoverySchema.kinds.first { $0.name == command.kind }?.level == CommandLevel.unchangedKeys)
     }
 
     @Test func thereAreNoKeysInAnEmptyStore() async throws {

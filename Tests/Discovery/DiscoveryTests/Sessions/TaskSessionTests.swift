@@ -127,7 +127,7 @@ import Testing
         }
     }
 
-    @Test func ownerIsStoredInAKindOfTheNewLevel() throws {
+    @Test func ownerIsStoredInItsOwnKind() throws {
         var session = KeySession(id: "s")
         let plain: [UInt8] = session.row
         session.owner = SessionOwner(taskID: "t", nodeID: "n", prefix: "p")
@@ -137,7 +137,7 @@ import Testing
         for length in 0..<session.row.count {
             #expect(throws: (any Error).self) { try KeySession(row: Array(session.row.prefix(length))) }
         }
-        #expect(SessionCommand.create(session).kind == "session-3" && SessionCommand.ofTask.level == 16)
+        #expect(SessionCommand.create(session).kind == "session-3")
     }
 
     @Test(arguments: 1...30 as ClosedRange<UInt64>) func lockNeverHasTwoHolders(seed: UInt64) async throws {

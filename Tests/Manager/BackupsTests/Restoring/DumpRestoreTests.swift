@@ -86,7 +86,6 @@ import Testing
         try cluster.world.addNode("new")
         try cluster.world.change(Node.self, "new") {
             $0.description.hostname = "node1"
-            $0.dispatchLevel = DispatchLevel.current
         }
         if let survivors {
             try cluster.world.report(survivors.map { NodeVolume(name: $0) }, from: "new", folder: "folder of node1")

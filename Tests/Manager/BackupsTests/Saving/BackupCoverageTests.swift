@@ -90,12 +90,6 @@ import Testing
         #expect(cluster.last?.failures == ["\(Self.folder) on node1: the node is down"])
     }
 
-    @Test func folderOnANodeOfAnEarlierVersionIsLeftOut() throws {
-        var cluster = try clusterWithFolder()
-        try cluster.world.change(Node.self, "node1") { $0.dispatchLevel = nil }
-        #expect(cluster.coverage(Self.folder) == .leftOut(.earlierVersion) && cluster.listing.warnings.count == 1)
-    }
-
     // MARK: Other drivers
 
     @Test(arguments: [("local", .share), ("plugin", .driver("plugin"))] as [(String, BackupCoverage.Reason)])

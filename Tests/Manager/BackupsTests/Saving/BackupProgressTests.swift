@@ -11,7 +11,6 @@ struct BackupProgressTests {
     @Test(arguments: [("db.1", ClusterVolume.State.missing), ("removed.1", .present), ("removed.1", .missing)])
     func failureSaysHowToForgetAMissingDirectoryThatNoServiceUses(slot: String, state: ClusterVolume.State) throws {
         var world = try World(seed: 3, nodes: 1)
-        try world.change(Node.self, "node1") { $0.dispatchLevel = DispatchLevel.current }
         try world.add("db")
         let node = try #require(world.snapshot.get(Node.self, "node1"))
         var record = ClusterVolume(NodeVolume(folder: "/srv/db", .directory), on: node, state: state, at: world.now)

@@ -292,14 +292,6 @@ import Testing
         #expect(warning.hasPrefix("shop_db now mounts old/\(subpath) at /v0, but the backup has those files in old/a."))
     }
 
-    @Test func subpathIsNotFilledWhileItsNodeRunsAnEarlierVersion() async throws {
-        var cluster = try await cluster(now: [mount("new", subpath: "part")])
-        try cluster.world.change(Node.self, "node1") { $0.dispatchLevel = DispatchLevel.subpathRestores - 1 }
-        let summaries = summaries(try RestorePlan(try oldBackup(cluster), OperationRequest(), rules(cluster)), cluster)
-        #expect(summaries.map(\.volumes) == [["old"]])
-        #expect(summaries.last?.warnings?.first?.hasPrefix("shop_db now mounts new at /v0, and does not get") == true)
-    }
-
     @Test func twoBackupsForPartsOfOneVolumeStayInTheirPlacesWithACommandForEach() async throws {
         let parts = [mount("new", subpath: "a"), mount("new", subpath: "b", at: "/v1")]
         let cluster = try await cluster(now: parts) {

@@ -93,13 +93,6 @@ import Testing
         #expect(cluster.world.nodes("db") == ["node2"])
         #expect(cluster.world.snapshot.all(ClusterVolume.self).allSatisfy { $0.lastRestore == nil })
     }
-
-    @Test func nodeOfAnEarlierVersionGetsNoUndo() async throws {
-        var world = try await cluster().world
-        try world.change(Node.self, "node2") { $0.dispatchLevel = DispatchLevel.undo - 1 }
-        let refusal = #expect(throws: Refusal.self) { try plan(in: world) }
-        #expect(refusal?.description == "node2 runs an earlier version of clusterd. Upgrade it first")
-    }
 }
 
 extension BackedUpCluster {

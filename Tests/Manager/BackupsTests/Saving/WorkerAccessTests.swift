@@ -30,14 +30,6 @@ import Testing
         #expect(try cluster.world.snapshot.backupRepository(for: "node1").target.credentials != nil)
     }
 
-    @Test func workerThatAnnouncesAnEarlierVersionGetsNothingAndTheBackupSaysSo() async throws {
-        var cluster = try cluster()
-        try cluster.world.change(Node.self, "node2") { $0.dispatchLevel = nil }
-        try await cluster.run()
-        #expect(cluster.storage.state.withLock { $0.requests.isEmpty })
-        #expect(cluster.listing.warnings.contains { $0.contains("earlier version") })
-    }
-
     @Test func gatewayTakesUploadsOnlyFromANodeWithVolumesWhileABackupRuns() throws {
         var world = try cluster().world
         #expect(world.snapshot.backupAccess(of: "node2")?.access == .locks)

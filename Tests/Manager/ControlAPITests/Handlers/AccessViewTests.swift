@@ -242,12 +242,9 @@ import Testing
             let hardened =
                 #","CapabilityDrop":["ALL"],"CapabilityAdd":["CAP_CHOWN"],"Privileges":{"NoNewPrivileges":true}"#
             #expect(try await create(service("hardened", "redsecret", "rednet", hardened)).status == 201)
-            // A manager of an earlier version would not keep the team to its own volumes.
             let volume = service(
                 "b", "redsecret", "rednet", #","Mounts":[{"Type":"volume","Source":"data","Target":"/data"}]"#)
-            #expect(try await create(volume).status == 503)
-            try await two.make("both", [.init(kind: .any, access: .write)])
-            #expect(try await two.status(.post, "/services/create", volume, as: "both") == 201)
+            #expect(try await create(volume).status == 201)
             // What an operator gave a service stays with it, as long as its containers are what they were.
             let given = service("ops", "bluesecret", "bluenet", bind)
             #expect(try await two.api.call(.post, "/services/create", given).status == 201)
@@ -269,7 +266,6 @@ import Testing
 
     @Test func indirectWaysToTheNodeNeedAdmin() async throws {
         try await run { (two: Two) async throws in
-            two.api.cluster.members.set(level: CommandLevel.current)
             func create(_ body: String, as token: String?) async throws -> Int {
                 try await two.api.call(.post, "/services/create", body, as: token).status
             }
@@ -320,7 +316,6 @@ import Testing
 
     @Test func tokenWithLabelsCannotRaiseAPriority() async throws {
         try await run { (two: Two) async throws in
-            two.api.cluster.members.set(level: CommandLevel.current)
             func service(_ name: String, _ priority: Int) -> String {
                 TestAPI.service(name, more: #","Labels":{"team":"red","martlet.priority":"\#(priority)"}"#)
             }

@@ -1,25 +1,21 @@
 import HTTP
 import Model
+import Platform
 import Testing
 
 @testable import ControlAPI
 @testable import ManagerTestSupport
 
 @Suite struct ClientAddressRoutesTests {
-    @Test func theSettingIsRefusedUntilAllNodesSupportIt() async throws {
-        let cluster = try await TestCluster()
-        try await cluster.addNode("n1")
-        try await cluster.change(Node.self, "n1") {
-            $0.description.hostname = "older"
-            $0.dispatchLevel = DispatchLevel.clientAddresses - 1
+    @Test func theSettingIsStoredAndShown() async throws {
+        try await TestAPI.run { api in
+            let path: String = "/cluster/network/client-address"
+            for isOn in [true, false] {
+                let setting: ClientAddressSetting = ClientAddressSetting(isOn: isOn)
+                let body: String = String(decoding: try JSON.encode(setting), as: UTF8.self)
+                #expect(try await api.call(.post, path, body).status == 200)
+                #expect(try await api.get(path).decode(ClientAddressSetting.self) == setting)
+            }
         }
-        let error = #expect(throws: HTTPError.self) { try ClientAddressRoutes.checkNodes(of: cluster.snapshot) }
-        #expect(error?.message.contains("Upgrade clusterd on older first") == true)
-        #expect(ClientAddressRoutes.setting(in: cluster.snapshot) == .init(isOn: false))
-        try await cluster.change(Cluster.self, "cluster") { $0.keepsClientAddresses = true }
-        #expect(ClientAddressRoutes.setting(in: cluster.snapshot) == .init(isOn: true, olderNodes: ["older"]))
-        try await cluster.change(Node.self, "n1") { $0.dispatchLevel = DispatchLevel.clientAddresses }
-        #expect(ClientAddressRoutes.setting(in: cluster.snapshot) == .init(isOn: true))
-        try ClientAddressRoutes.checkNodes(of: cluster.snapshot)
     }
 }

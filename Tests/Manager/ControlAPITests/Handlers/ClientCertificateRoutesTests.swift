@@ -75,7 +75,6 @@ import Testing
     @Test func issuedCertificatesAreRevoked() async throws {
         try await TestAPI.run { api in
             try await found(api)
-            api.cluster.members.set(level: CommandLevel.current)
             func issue(_ name: String) async throws -> String {
                 let request = Base64Bytes(CertificateRequest(signedBy: .generate()).der)
                 let answer = try await ask(api, .init(name: name, role: "admin", request: request))

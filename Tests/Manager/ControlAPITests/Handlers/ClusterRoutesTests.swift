@@ -129,7 +129,6 @@ import Testing
             )
             #expect(try await key() == nil)
             #expect(try await update(on) == 503, "not all managers know of it")
-            api.cluster.members.set(level: CommandLevel.autolock)
             #expect(try await update(off, rotating: true) == 400)
             #expect(try await update(on) == 200)
             var isUnread: Bool? { api.cluster.store.snapshot.all(ClusterSecrets.self).first?.isUnlockKeyUnread }
@@ -150,7 +149,6 @@ import Testing
     @Test func callerChoosesTheUnlockKeyOnlyIfANewOneIsNeeded() async throws {
         try await TestAPI.run { api in
             try await found(api)
-            api.cluster.members.set(level: CommandLevel.autolock)
             func update(offering key: String, rotating: Bool) async throws -> Int {
                 try await api.call(
                     .post, "/swarm/update", query: [version(api), ("rotateManagerUnlockKey", "\(rotating)")],

@@ -13,7 +13,6 @@ import Testing
 
     private func run(_ body: (TestAPI) async throws -> Void) async throws {
         try await TestAPI.run { api in
-            api.cluster.members.set(level: CommandLevel.workloads)
             try await api.cluster.addNode("n1")
             try await api.cluster.change(Node.self, "n1") { node in
                 node.features = .current

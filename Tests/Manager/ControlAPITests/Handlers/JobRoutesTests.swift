@@ -11,7 +11,6 @@ import Testing
 
     @Test func runsAreStartedListedAndStopped() async throws {
         try await TestAPI.run { api in
-            api.cluster.members.set(level: CommandLevel.workloads)
             let labels = #","Labels":{"martlet.job.parameters":"DATE"}"#
             let id = try await api.create("import", more: Self.job + labels)
             _ = try await api.create("web")
@@ -36,11 +35,8 @@ import Testing
 
     @Test func aRequestWithTheSameKeyStartsNoSecondRun() async throws {
         try await TestAPI.run { api in
-            api.cluster.members.set(level: CommandLevel.runKeys - 1)
             _ = try await api.create("import", more: Self.job)
             let (path, body) = ("/cluster/jobs/import/runs", #"{"Parameters":{"A":"1"},"Key":"monday"}"#)
-            #expect(try await api.call(.post, path, body).status == 501)
-            api.cluster.members.set(level: CommandLevel.runKeys)
             let (first, second) = (try await api.call(.post, path, body), try await api.call(.post, path, body))
             #expect(first.status == 201 && second.status == 200 && first.member("ID") == second.member("ID"))
             let other = try await api.call(.post, path, #"{"Parameters":{"A":"2"},"Key":"monday"}"#)
@@ -54,7 +50,6 @@ import Testing
 
     @Test func aScheduledJobShowsWhenItRunsNext() async throws {
         try await TestAPI.run { api in
-            api.cluster.members.set(level: CommandLevel.workloads)
             let labels = #","Labels":{"martlet.schedule":"0 9 * * *","martlet.schedule.timezone":"Europe/Berlin"}"#
             _ = try await api.create("backup", more: Self.job + labels)
             let job = try await api.get("/cluster/jobs/backup").decode(JobSummary.self)
@@ -66,21 +61,12 @@ import Testing
     /// `docker service create` waits for a job's tasks unless an update is complete.
     @Test func dockersClientsDoNotWaitForAJobThatRunsLater() async throws {
         try await TestAPI.run { api in
-            api.cluster.members.set(level: CommandLevel.workloads)
             for label in [#""martlet.schedule":"@daily""#, #""martlet.job.parameters":"DATE""#] {
                 let id = try await api.create("later\(label.utf8.count)", more: Self.job + #","Labels":{\#(label)}"#)
                 #expect(try await api.get("/services/\(id)").decode(Service.self).updateStatus?.state == "completed")
             }
             let id = try await api.create("now", more: Self.job)
             #expect(try await api.get("/services/\(id)").decode(Service.self).updateStatus == nil)
-        }
-    }
-
-    @Test func managersOfEarlierVersionsWouldForgetTheRun() async throws {
-        try await TestAPI.run { api in
-            api.cluster.members.set(level: CommandLevel.workloads - 1)
-            _ = try await api.create("import", more: Self.job)
-            #expect(try await api.call(.post, "/cluster/jobs/import/runs", "{}").status == 503)
         }
     }
 }

@@ -63,22 +63,17 @@ import Testing
 
     @Test(arguments: refused) func invalidNetworkIsRefused(body: String, status: Int) async throws {
         try await TestAPI.run { api in
-            api.cluster.members.set(level: CommandLevel.current)
             let answer = try await create(api, body)
             #expect(answer.status == status, "\(answer.text)")
             #expect(api.cluster.snapshot.count(Network.self) == 1)
         }
     }
 
-    @Test func encryptedNetworksWaitUntilAllManagersKnowThem() async throws {
+    @Test func theOptionEncryptedMakesANetworkEncrypted() async throws {
         try await TestAPI.run { api in
             let body = #"{"Name":"safe","Options":{"encrypted":""}}"#
-            api.cluster.members.set(level: CommandLevel.encryption - 1)
-            let early = try await create(api, body)
-            #expect(early.status == 503)
             let open = try await create(api, #"{"Name":"open","Options":{"encrypted":"false"}}"#)
             #expect(open.status == 201)
-            api.cluster.members.set(level: CommandLevel.encryption)
             let safe = try await create(api, body)
             #expect(safe.status == 201)
             let networks = api.cluster.snapshot.all(Network.self)
@@ -90,9 +85,6 @@ import Testing
         try await TestAPI.run { api in
             let body =
                 #"{"Name":"six","EnableIPv6":true,"IPAM":{"Config":[{"Subnet":"fd00:5::/64"},{"Subnet":"10.5.0.0/24"}]}}"#
-            api.cluster.members.set(level: CommandLevel.ipv6 - 1)
-            #expect(try await create(api, body).status == 503)
-            api.cluster.members.set(level: CommandLevel.ipv6)
             #expect(try await create(api, body).status == 201)
             let six = try await api.get("/networks/six").decode(Network.self)
             #expect(six.enableIPv6)
@@ -199,9 +191,6 @@ import Testing
             let body =
                 #"{"Name":"app","IPAM":{"Config":[{"Subnet":"10.9.0.0/24","IPRange":"10.9.0.17/29","#
                 + #""AuxiliaryAddresses":{"router":"10.9.0.18"}}]}}"#
-            let early = try await create(api, body)
-            #expect(early.status == 503 && early.text.contains("Upgrade clusterd"), "\(early.text)")
-            api.cluster.members.set(level: CommandLevel.unchangedKeys)
             #expect(try await create(api, body).status == 201)
             let network = try await api.get("/networks/app").decode(Network.self)
             #expect(network.ipam.config?.first?.ipRange == "10.9.0.16/29")

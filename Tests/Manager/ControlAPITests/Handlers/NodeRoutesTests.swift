@@ -196,6 +196,7 @@ import Testing
     @Test func eachLifeAsAManagerHasANumber() async throws {
         try await TestAPI.run { api in
             try await api.cluster.addNode("n1")
+            try await api.cluster.change(Node.self, "n1") { $0.description.protocolVersion = ProtocolVersion.current }
             let node = { try #require(api.cluster.snapshot.get(Node.self, "n1")) }
             #expect(try await wish("manager", "n1", api).status == 200)
             #expect(try node().spec.role == .manager && node().currentRole == .manager && node().incarnation == 1)
@@ -216,9 +217,11 @@ import Testing
     @Test func aWorkerOfAnOlderVersionIsNotPromoted() async throws {
         try await TestAPI.run { api in
             try await api.cluster.addNode("n1")
-            api.cluster.members.set(level: 2)
+            try await api.cluster.change(Node.self, "n1") {
+                $0.description.protocolVersion = ProtocolVersion.oldestAccepted - 1
+            }
             let answer = try await wish("manager", "n1", api)
-            #expect(answer.status == 400 && answer.text.contains("Upgrade it first"), "\(answer.text)")
+            #expect(answer.status == 400 && answer.text.contains("pgrade"), "\(answer.text)")
         }
     }
 

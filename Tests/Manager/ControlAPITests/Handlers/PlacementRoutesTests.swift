@@ -76,9 +76,6 @@ import Testing
             }
             let plan = try await api.get("/cluster/rebalance/plan").text
             #expect(plan.contains("n1 runs 3 tasks of web, n2 0"), "\(plan)")
-            let early = try await api.call(.post, "/cluster/rebalance", "{\"Moves\":\(plan)}")
-            #expect(early.status == 503 && early.text.contains("Upgrade clusterd"), "\(early.text)")
-            api.cluster.members.set(level: CommandLevel.workloads)
             #expect(try await api.call(.post, "/cluster/rebalance", "{\"Moves\":\(plan)}").status == 200)
             let again = try await api.call(.post, "/cluster/rebalance", "{\"Moves\":\(plan)}")
             #expect(again.status == 409, "\(again.text)")
@@ -95,13 +92,10 @@ import Testing
     @Test(arguments: [
         #","Placement":{"Constraints":["node.labels.kernel >= 5.10"]}"#,
         #","Resources":{"Reservations":{"GenericResources":[{"DiscreteResourceSpec":{"Kind":"gpu","Value":1}}]}}"#,
-    ]) func newPlacementFieldsNeedNewManagers(field: String) async throws {
+    ]) func comparisonsAndGenericResourcesAreAccepted(field: String) async throws {
         try await TestAPI.run { api in
-            api.cluster.members.set(level: CommandLevel.workloads - 1)
-            let early = try await api.call(.post, "/services/create", TestAPI.service("web", task: field))
-            #expect(early.status == 503 && early.text.contains("Upgrade clusterd on all managers"), "\(early.text)")
-            api.cluster.members.set(level: CommandLevel.workloads)
-            #expect(try await api.call(.post, "/services/create", TestAPI.service("web", task: field)).status == 201)
+            let response = try await api.call(.post, "/services/create", TestAPI.service("web", task: field))
+            #expect(response.status == 201)
         }
     }
 
@@ -110,7 +104,6 @@ import Testing
         "{}",
     ]) func onlyNumbersOfResourcesAreReserved(resource: String) async throws {
         try await TestAPI.run { api in
-            api.cluster.members.set(level: CommandLevel.workloads)
             let field = #","Resources":{"Reservations":{"GenericResources":["# + resource + "]}}"
             let answer = try await api.call(.post, "/services/create", TestAPI.service("web", task: field))
             #expect(answer.status == 400 && answer.text.contains("GenericResources"), "\(answer.text)")

@@ -20,21 +20,8 @@ import Testing
         (#","Mode":{"GlobalJob":{},"Global":{}}"#, "either replicated mode or global mode"),
     ]) func jobsThatCannotBe(more: String, reason: String) async throws {
         try await TestAPI.run { api in
-            api.cluster.members.set(level: CommandLevel.jobs)
             let answer = try await api.call(.post, "/services/create", TestAPI.service("job", more: more))
             #expect(answer.status == 400 && answer.text.contains(reason), "\(answer.text)")
-        }
-    }
-
-    /// A manager that does not know jobs would leave them alone if it led.
-    @Test func jobsNeedManagersThatKnowThem() async throws {
-        try await TestAPI.run { api in
-            let more = #","Mode":{"GlobalJob":{}}"#
-            api.cluster.members.set(level: CommandLevel.jobs - 1)
-            let answer = try await api.call(.post, "/services/create", TestAPI.service("job", more: more))
-            #expect(answer.status == 503 && answer.text.contains("Upgrade clusterd on all managers"), "\(answer.text)")
-            api.cluster.members.set(level: CommandLevel.jobs)
-            #expect(try await api.call(.post, "/services/create", TestAPI.service("job", more: more)).status == 201)
         }
     }
 

@@ -14,7 +14,6 @@ import Testing
     /// A cluster with the workers `off` and `other`, which are down.
     private func run(_ body: (TestAPI) async throws -> Void) async throws {
         try await TestAPI.run { api in
-            api.cluster.members.set(level: CommandLevel.current)
             let root = String(decoding: CertificateAuthority.make(clusterID: "cluster").root.pem, as: UTF8.self)
             let tokens = JoinTokens(worker: "SWMTKN-1-root-worker", manager: "SWMTKN-1-root-manager")
             try await api.cluster.write {
@@ -115,15 +114,12 @@ import Testing
         }
     }
 
-    @Test func invalidValidityAndEarlierManagersAreRefused() async throws {
+    @Test func invalidValidityIsRefused() async throws {
         try await run { api in
             for validity in [0, -1, 8 * 86_400_000_000_000, Int64.max] {
-                #expect(
-                    try await api.call(.post, "/nodes/off/rejoin-token", #"{"Validity":\#(validity)}"#).status == 400)
+                let response = try await api.call(.post, "/nodes/off/rejoin-token", #"{"Validity":\#(validity)}"#)
+                #expect(response.status == 400)
             }
-            api.cluster.members.set(level: CommandLevel.rejoinGrants - 1)
-            let answer = try await api.call(.post, "/nodes/off/rejoin-token", "{}")
-            #expect(answer.status == 409 && answer.text.contains("cluster upgrade"))
             #expect(api.cluster.snapshot.all(RejoinGrant.self).isEmpty)
         }
     }

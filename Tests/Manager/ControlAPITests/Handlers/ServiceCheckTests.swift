@@ -43,7 +43,6 @@ import Testing
 
     @Test func anObjectionNamesTheRefusedSetting() async throws {
         try await TestAPI.run { api in
-            api.cluster.members.set(level: CommandLevel.workloads)
             let services = [
                 TestAPI.service("a", container: #","Mounts":[{"Target":"/ok"},{"Target":"data"}]"#),
                 TestAPI.service("b", task: #","Placement":{"Constraints":["node.role==worker","rack==x"]}"#),
@@ -59,18 +58,6 @@ import Testing
                 .mount("data"), .constraint("rack==x"), .label("martlet.priority"), .port("8095"), .logDriver, nil,
             ]
             #expect(objections.map(\.field) == fields)
-        }
-    }
-
-    @Test func aNetworkThatSomeManagersDoNotSupportIsRefused() async throws {
-        try await TestAPI.run { api in
-            let network = #""Networks":[{"Name":"app","Driver":"overlay","Options":{"encrypted":""}}],"#
-            api.cluster.members.set(level: CommandLevel.encryption - 1)
-            let objections = try await check(api, network, services: [])
-            #expect(
-                objections == [
-                    "network app: not all managers support encrypted networks yet. Upgrade clusterd on all managers first"
-                ])
         }
     }
 

@@ -54,10 +54,6 @@ import Testing
                     body: HTTPBody(TestAPI.service(name)))
                 return try await api.client.send(request).decode([String: String?].self)["ID"].flatMap(\.self) ?? ""
             }
-            _ = try await deploy("early")
-            #expect(
-                api.cluster.snapshot.all(ServiceLogin.self).isEmpty, "a manager of an earlier version would drop it")
-            api.cluster.members.set(level: CommandLevel.current)
             let id = try await deploy("web")
             #expect(api.cluster.snapshot.get(ServiceLogin.self, id)?.credentials.bytes == Array(login.headerValue.utf8))
             #expect(try await !api.get("/services/web").text.contains(login.headerValue))
@@ -78,11 +74,10 @@ import Testing
                 #expect(answer.status == 200, "\(answer.text)")
             }
             let created = try await api.call(
-                .post, "/services/create", TestAPI.service("old"), image: "bb:1@sha256:a")
+                .post, "/services/create", TestAPI.service("old"))
             let old = try #require(created.member("ID"))
-            #expect(image(old) == "bb:1", "a manager of an earlier version could not read it")
+            #expect(image(old) == "bb:1")
 
-            api.cluster.members.set(level: CommandLevel.current)
             try await update(old, TestAPI.service("old", more: #","Labels":{"a":"b"}"#), asked: "bb:1@sha256:a")
             #expect(image(old) == "bb:1", "its tasks would be replaced for nothing")
             try await update(old, TestAPI.service("old", container: #","Env":["A=1"]"#), asked: "bb:1@sha256:a")

@@ -12,7 +12,6 @@ import Testing
 @Suite(.timeLimit(.minutes(15))) struct ServiceVersionRoutesTests {
     private func run(_ body: (TestAPI) async throws -> Void) async throws {
         try await TestAPI.run { api in
-            api.cluster.members.set(level: CommandLevel.workloads)
             try await body(api)
         }
     }
@@ -120,17 +119,15 @@ import Testing
         }
     }
 
-    @Test func managersOfEarlierVersionsKeepNoVersionsAndPlanNoStages() async throws {
+    @Test func aServiceWithoutStoredVersionsIsItsOwnFirstVersion() async throws {
         try await TestAPI.run { api in
-            api.cluster.members.set(level: CommandLevel.workloads - 1)
-            let staged = TestAPI.service("web", more: #","Labels":{"martlet.update.canary":"1"}"#)
-            let refused = try await api.call(.post, "/services/create", staged)
-            #expect(refused.status == 503 && refused.text.contains("canaries"), "\(refused.text)")
             let id = try await api.create("web")
-            #expect(api.cluster.snapshot.count(ServiceVersion.self) == 0)
+            try await api.cluster.write { transaction in
+                for row in transaction.snapshot.all(ServiceVersion.self) {
+                    transaction.delete(ServiceVersion.self, row.id)
+                }
+            }
             #expect(try await versions(api).map(\.number) == [1])
-            // Once all are upgraded, what was there before is the first version.
-            api.cluster.members.set(level: CommandLevel.workloads)
             try await update(api, id, TestAPI.service("web", container: #","Env":["A=1"]"#))
             #expect(try await versions(api).map(\.spec.taskTemplate.containerSpec?.env) == [nil, ["A=1"]])
         }

@@ -80,14 +80,12 @@ import Testing
         }
     }
 
-    @Test func labelsWaitForTheLastManager() async throws {
+    @Test func theLabelsOfARuleAreStored() async throws {
         try await TestAPI.run { api in
             let rule = #"{"kind":"service","access":"read","labels":["team=red","x"]}"#
             let body = #"{"Name":"a","Policy":{"rules":[\#(rule)]}}"#
-            let early = try await api.call(.post, "/tokens/create", body)
-            #expect(early.status == 503 && early.text.contains("Upgrade clusterd"), "\(early.text)")
-            api.cluster.members.set(level: CommandLevel.current)
-            #expect(try await api.call(.post, "/tokens/create", body).status == 201)
+            let response = try await api.call(.post, "/tokens/create", body)
+            #expect(response.status == 201)
             #expect(api.cluster.snapshot.all(AccessToken.self).first?.policy.rules.first?.labels == ["team=red", "x"])
         }
     }

@@ -24,10 +24,6 @@ import Testing
     @Test func conflictingGroupLabelsAreRefusedByName() async throws {
         try await TestAPI.run { api in
             try await api.cluster.addNetwork("appnet", subnet: "10.1.0.0/24", vni: 5000)
-            let early = try await api.call(
-                .post, "/services/create", TestAPI.service("early", more: #","Labels":{"martlet.group":"web"}"#))
-            #expect(early.status == 503, "managers of earlier versions would start it alone")
-            api.cluster.members.set(level: CommandLevel.workloads)
             _ = try await api.create("web", more: #","Mode":{"Replicated":{"Replicas":2}}"#)
             let proxy = try await api.create("proxy", more: #","Labels":{"martlet.group":"web"}"#)
             #expect(api.cluster.snapshot.get(Service.self, proxy)?.spec.replicas == 2)
@@ -50,7 +46,6 @@ import Testing
     /// `docker stack deploy` makes services in any order, and puts each on the stack's network.
     @Test func servicesOfAStackFindEachOther() async throws {
         try await TestAPI.run { api in
-            api.cluster.members.set(level: CommandLevel.workloads)
             try await api.cluster.addNetwork("shop_default", subnet: "10.1.0.0/24", vni: 5000)
             let labels = #","Labels":{"com.docker.stack.namespace":"shop","martlet.group":"web"}"#
             let body = TestAPI.service("shop_proxy", task: #","Networks":[{"Target":"shop_default"}]"#, more: labels)

@@ -53,7 +53,6 @@ import Testing
     @Test func plansAndRollbacksHaveTheWarningsOfAnUpdate() async throws {
         try await TestAPI.run { api in
             // Versions of services are kept from this level on.
-            api.cluster.members.set(level: CommandLevel.workloads)
             let mistaken = TestAPI.service("web", more: #","Labels":{"martlet.priorty":"90"}"#)
             let expected = #""Warnings":["the label martlet.priorty is unknown"#
             #expect(try await api.call(.post, "/cluster/services/plan", mistaken).text.contains(expected))

@@ -126,15 +126,6 @@ import Testing
         #expect(world.nodes("shop_db") == ["node2"])
     }
 
-    @Test func namedVolumesOfTeamsAvoidNodesOfEarlierVersions() throws {
-        var world = try cluster(nodes: 1)
-        try world.change(Node.self, "node1") { $0.features?.remove(.volumes) }
-        try world.write("db", as: "red", volumes: ["data"])
-        try world.write("web", as: "red")
-        try world.settle()
-        #expect(world.nodes("db") == [] && world.nodes("web") == ["node1"])
-    }
-
     @Test func administratorsChangeKeepsTheLimitAndMayAddAnyVolume() throws {
         var world = try cluster(nodes: 1)
         try world.report([NodeVolume(name: "given")], from: "node1")

@@ -19,9 +19,6 @@ struct ReportFindingsTests {
 
     init() throws {
         cluster = try WatchedWorld()
-        for id in cluster.world.machines.keys.sorted() {
-            try cluster.world.change(Node.self, id) { $0.dispatchLevel = DispatchLevel.current }
-        }
     }
 
     private mutating func deploy(_ labels: [String: String] = [:]) throws {

@@ -64,7 +64,7 @@ import Testing
         #expect(cluster.messages.last == "end of node3")
     }
 
-    @Test func aProxyWithTheWrongCertificateRaisesAnAlertOnceItsSendersAreUpgraded() async throws {
+    @Test func aProxyWithTheWrongCertificateRaisesAnAlert() async throws {
         let cluster = try WatchedRoutes(labels: Self.quick)
         let now: Timestamp = cluster.world.now
         let site = try CertificateAuthority.make(clusterID: "c1", now: now)
@@ -73,13 +73,6 @@ import Testing
         row.issued = .init(pem: site.pem, directory: nil, notBefore: now, notAfter: site.certificate.notAfter)
         try cluster.world.commit { [row] in try $0.put(row) }
         cluster.answer { $0.checksCertificate && $0.proxy == "node3" ? .wrongCertificate(status: 200) : .status(200) }
-        func announce(_ level: Int) throws {
-            for number in 1...3 { try cluster.world.change(Node.self, "node\(number)") { $0.dispatchLevel = level } }
-        }
-        try announce(DispatchLevel.certificateProbes - 1)
-        try await cluster.run(seconds: 100)
-        #expect(!cluster.sent.isEmpty && cluster.sent.allSatisfy { !$0.checksCertificate })
-        try announce(DispatchLevel.current)
         try await cluster.run(seconds: 230)
         #expect(cluster.messages == ["warning route-down node3"])
         let alert = try #require(cluster.listed.first)

@@ -48,7 +48,6 @@ final class WatchedRoutes {
         for number in 1...nodes {
             try world.change(Node.self, "node\(number)") {
                 $0.abilities = [.haproxy]
-                $0.dispatchLevel = DispatchLevel.current
                 $0.status.address = "10.1.0.\(number)"
             }
         }

@@ -18,7 +18,6 @@ import Testing
         for id in ["m0", "m1", "m2"] {
             var node = TestCluster.node(id, address: "192.0.2.1", state: .ready)
             node.spec.role = .manager
-            node.dispatchLevel = DispatchLevel.timeline
             try await cluster.write { try $0.put(node) }
             try Files.createDirectories("\(base)/\(id)")
             let timeline = Timeline(

@@ -77,17 +77,6 @@ import Testing
         }
     }
 
-    @Test func earlierClientCannotEditAHalfDeployedStack() async throws {
-        try await Shop.run { shop in
-            try await shop.deploy(Self.first)
-            try await shop.deploy(Self.second)
-            var edit = try await shop.engine.edit(of: "shop", reason: "edit") { $0.override?.edit("# new\n") }
-            edit.knowsBasis = nil
-            let error = await #expect(throws: EngineError.self) { try await shop.send(edit) }
-            #expect(error?.message.contains("Upgrade clusterctl") == true && shop.releases.count == 2)
-        }
-    }
-
     @Test func stackWhoseFailedReleaseHasDoubledARouteIsEditedAndRestored() async throws {
         let (route, idle) = ("labels: {martlet.route: 'shop.test:80'}", "deploy: {replicas: 0}")
         try await Shop.run { shop in

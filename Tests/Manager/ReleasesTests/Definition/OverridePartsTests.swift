@@ -50,7 +50,7 @@ import Testing
         #expect(StackOverride.path(of: path.joined(separator: ".")) == path)
     }
 
-    @Test func overrideOfVersion050OpensWholeAndItsClientCannotDropACommand() async throws {
+    @Test func overrideOfVersion050OpensWhole() async throws {
         func stored(_ text: String, revision: Int) throws -> StackOverride {
             let json = #"{"Text": \#(JSON.quoted(text)), "Revision": \#(revision), "Replacements": {}}"#
             return try JSON.decode(StackOverride.self, from: Array(json.utf8))
@@ -62,10 +62,6 @@ import Testing
         try await StackUsers.run { users in
             try await users.deploy("shop", StackUsers.compose("shop"))
             try await users.edit("shop") { $0 = old }
-            let error = await #expect(throws: EngineError.self) {
-                try await users.edit("shop") { $0 = try stored(Self.mail("two"), revision: 2) }
-            }
-            #expect(error?.message.contains("Upgrade clusterctl") == true)
             #expect(try users.spec("shop_web").taskTemplate.containerSpec?.user == "a")
         }
     }

@@ -159,18 +159,4 @@ import Testing
             #expect(try await users.site.engine().spec(of: release).variableUse == nil)
         }
     }
-
-    @Test func releaseForEarlierManagersHasNoNewMembers() throws {
-        var settings = PushSettings(stack: StackSettings(of: "shop", at: .zero), cluster: GitSettings(at: .zero))
-        settings.override = StackOverride()
-        settings.override?.edit("services: {web: {user: a}}")
-        let members = ["VariableUse", "Inputs", "UnplacedMounts", "Originals"]
-        for tracks in [false, true] {
-            settings.tracksVariables = tracks
-            let release = try ComposeText(compose: Self.compose, settings: settings).definition(of: "shop")
-                .release(prunes: true)
-            let text = String(decoding: try JSON.encode(release), as: UTF8.self)
-            #expect(members.filter { text.contains("\"\($0)\"") } == (tracks ? members : []))
-        }
-    }
 }

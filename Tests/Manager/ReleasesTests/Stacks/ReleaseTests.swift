@@ -183,13 +183,6 @@ import Testing
         #expect(answer.hasPrefix(change == "nothing" ? "accepted" : "412"))
     }
 
-    @Test func releasesWaitForAllManagers() async throws {
-        let cluster = try await ReleaseCluster()
-        cluster.cluster.members.set(level: CommandLevel.releases - 1)
-        #expect(try await cluster.engine().releasesIfKept(of: "shop") == nil)
-        #expect(await refusal { try await cluster.send(file(1)) }.hasPrefix("501"))
-    }
-
     @Test func settingsHideTheCredentialsOfAnUpstreamAndNoStackBecomesAPreview() async throws {
         let cluster = try await ReleaseCluster()
         let engine = cluster.engine()

@@ -37,12 +37,11 @@ struct RollbackTests {
         return world
     }
 
-    private func rollback(in world: World, restores: Bool = true) throws -> ReleaseSpec {
-        try world.snapshot.rollback(
-            to: try #require(world.snapshot.get(StackRelease.self, "shop.1")), restores: restores)
+    private func rollback(in world: World) throws -> ReleaseSpec {
+        try world.snapshot.rollback(to: try #require(world.snapshot.get(StackRelease.self, "shop.1")))
     }
 
-    @Test(arguments: ["once:1", "server:1"]) func failingMigrationEndsWhileManagersCannotRestoreIt(image: String)
+    @Test(arguments: ["once:1", "server:1"]) func failingMigrationIsRestoredAndAFailingServerIsNot(image: String)
         throws
     {
         var world = try world(image: image)
@@ -51,14 +50,6 @@ struct RollbackTests {
         // The failures fill the history of tasks.
         for _ in 1...5 { try world.fail("shop_app") }
         #expect(try rollback(in: world).restored == (image == "once:1" ? ["shop_app"] : []))
-        let spec = try rollback(in: world, restores: false)
-        try world.commit { _ = try $0.add(spec, by: author, origin: 1) }
-        try world.settle()
-        #expect(spec.spared == (image == "once:1" ? ["shop_app"] : []))
-        #expect(world.running("shop_app").isEmpty == (image == "once:1"))
-        try world.updateService("shop_app") { $0.taskTemplate.forceUpdate = 1 }
-        try world.settle()
-        #expect(world.running("shop_app").count == 1)
     }
 
     @Test(arguments: [RestartPolicy.Condition.none, .any])
@@ -92,7 +83,7 @@ struct RollbackTests {
         failed.renewal = failed.newRenewal(among: world.snapshot.services(of: "shop"))
         try world.commit { _ = try $0.add(failed, by: author) }
         try world.updateService("shop_app") { $0.renewal = "7" }
-        let rollback = try world.snapshot.rollback(to: first, after: failed, restores: true)
+        let rollback = try world.snapshot.rollback(to: first, after: failed)
         #expect(rollback.stack.services[0].spec.renewal == (isOwn ? "undo-7" : "7"))
         #expect(try rollback.digest == first.digest)
     }

@@ -32,16 +32,6 @@ final class EventLog: StateObserver {
     /// How many wait.
     var waiting: Int { state.withLock { $0.waiters.count } }
 
-    /// An event that is in no state, because a manager would not know what to do with it.
-    func fire(_ event: UserEvent) -> UserEvent {
-        var event = event
-        change { events in
-            event.time = (events.last?.time ?? 0) + 1
-            events.append(event)
-        }
-        return event
-    }
-
     func applied(_ writes: [RowWrite], _ changes: [Change], revision: UInt64) {
         guard writes.first?.part == EventState.name else { return }
         let news = writes.compactMap { write in write.row.flatMap { try? UserEvent(row: $0) } }

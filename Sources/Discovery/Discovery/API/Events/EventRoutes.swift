@@ -40,15 +40,11 @@ struct EventRoutes {
     }
 
     private nonisolated(nonsending) func fire(_ event: UserEvent) async throws -> UserEvent {
-        do {
-            let (_, output) = try await cluster.propose(EventCommand.command(event))
-            var fired = event
-            var reader = ByteReader(output[...])
-            fired.time = try reader.integer()
-            return fired
-        } catch let error as StoreError where error.code == .notYetKnown {
-            return log.fire(event)
-        }
+        let (_, output) = try await cluster.propose(EventCommand.command(event))
+        var fired = event
+        var reader = ByteReader(output[...])
+        fired.time = try reader.integer()
+        return fired
     }
 
     /// `GET /v1/event/list?name=`

@@ -96,7 +96,6 @@ extension UserEvent {
 /// The kind `event`: a user fired one. The payload is its row, whose time does not count.
 public struct EventCommand: CommandKind {
     public let name = "event"
-    public let level = CommandLevel.workloads
 
     public init() {}
 

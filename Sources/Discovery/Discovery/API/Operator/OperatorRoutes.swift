@@ -96,10 +96,6 @@ struct OperatorRoutes {
                 "CleanupDeadServers is not supported. Remove a lost manager with 'clusterctl node demote' and 'node rm'"
             )
         }
-        guard cluster.proposer.reaches(level: CommandLevel.autopilot) else {
-            throw HTTPError(
-                .serviceUnavailable, "not all managers support this yet. Upgrade clusterd on all managers first")
-        }
         let (isChanged, _) = try await cluster.store.update(through: cluster.proposer, at: cluster.sessions.time.wall) {
             transaction in
             guard var object = transaction.snapshot.all(Cluster.self).first else { return false }

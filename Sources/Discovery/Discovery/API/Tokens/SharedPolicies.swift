@@ -22,11 +22,6 @@ extension Snapshot {
         id == SharedPolicy.management.id ? .management : get(SharedPolicy.self, id)
     }
 
-    /// Others would take such a rule for one that allows nothing, and lose the names when they write it.
-    fileprivate var allManagersKnowNames: Bool {
-        managers.allSatisfy { $0.description.protocolVersion ?? CommandLevel.first >= CommandLevel.namedRights }
-    }
-
     /// All that the token may do at present.
     ///
     /// - Throws: `HTTPError` where these rules do not go together.
@@ -65,12 +60,6 @@ extension Transaction {
         var policy = SharedPolicy(
             id: id ?? Identifier.random(), createdAt: now, name: name, description: wish.description ?? "", text: text,
             policy: try ConsulRules.policy(of: text))
-        guard !policy.policy.namesParts || snapshot.allManagersKnowNames else {
-            throw HTTPError(
-                .serviceUnavailable,
-                "not all managers support rules for single services, nodes, queries and sessions yet. Upgrade clusterd on all managers first"
-            )
-        }
         if let id {
             policy.createdAt = try existing(SharedPolicy.self, id).createdAt
         } else {

@@ -3,7 +3,7 @@ internal import Platform
 
 /// The addresses of an instance on the cluster's networks, and the port on which it listens there.
 public struct InstanceNetworks: Codable, Sendable, Hashable {
-    /// `CatalogCoding` sends it as a tagged address of this name, so that version 0.5.0 can decode it.
+    /// `CatalogCoding` sends it as a tagged address of this name.
     static let tag = "martlet-networks"
 
     /// Its address is a list of `NETWORK=ADDRESS`, separated by commas. One string takes the least memory.

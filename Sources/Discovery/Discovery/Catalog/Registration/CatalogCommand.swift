@@ -4,7 +4,6 @@ public import Store
 /// The kind `catalog`: changes of what is registered, all of them or none. The payload is as `CatalogCoding` has it.
 public struct CatalogCommand: CommandKind {
     public let name = "catalog"
-    public let level = CommandLevel.catalog
 
     public init() {}
 

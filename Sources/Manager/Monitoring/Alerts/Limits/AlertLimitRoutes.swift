@@ -27,11 +27,6 @@ enum AlertLimitRoutes {
 
     /// - Parameter values: an empty one restores the default.
     private static func change(_ values: [String: String], _ api: ClusterAPI) async throws {
-        guard api.proposer.reaches(level: CommandLevel.alertLimits) else {
-            throw HTTPError(
-                .notImplemented, "not all managers support limits of alerts yet. Upgrade clusterd on all managers first"
-            )
-        }
         for (name, value) in values.sorted(by: { $0.key < $1.key }) {
             try AlertLimits.check(setting: name, value.isEmpty ? nil : value)
         }

@@ -71,7 +71,7 @@ actor LogWatch {
         var ids = Set<String>()
         snapshot.taskSet(ofService: serviceID).each { if let id = $0.nodeID { ids.insert(id) } }
         let nodes = ids.sorted().compactMap { snapshot.get(Node.self, $0) }.filter {
-            $0.status.state != .down && $0.reaches(dispatchLevel: DispatchLevel.keptLogs)
+            $0.status.state != .down
         }
         let answer = try? await withTimeLimit(Limits.search, on: clock) { [search] in await search(query, nodes) }
         matches[serviceID]?.note(answer?.lines ?? [], isWhole: answer?.warnings.isEmpty == true, at: now)

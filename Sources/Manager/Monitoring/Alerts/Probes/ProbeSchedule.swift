@@ -172,6 +172,6 @@ struct ProbeSchedule {
     }
 
     private static func canProbe(_ node: Node) -> Bool {
-        node.status.state == .ready && !node.status.isStopped && node.reaches(dispatchLevel: DispatchLevel.routeProbes)
+        node.status.state == .ready && !node.status.isStopped
     }
 }

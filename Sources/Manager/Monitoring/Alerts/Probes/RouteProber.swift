@@ -86,7 +86,7 @@ actor RouteProber {
     {
         var probe = RouteProbe(
             url: check.url, address: "\(address):\(check.port)", key: check.key, timeout: check.timeout)
-        if node.reaches(dispatchLevel: DispatchLevel.certificateProbes) { probe.fingerprints = check.fingerprints }
+        probe.fingerprints = check.fingerprints
         let answer = try await withTimeLimit(check.timeout + Limits.call, on: clock) { [send, probe] in
             try await send(probe, node)
         }

@@ -72,8 +72,7 @@ struct TaskFailureRoute: Sendable {
     }
 
     private func memory(_ query: UsageHistory.Query, on node: Node) async throws -> [UsageHistory.Series]? {
-        guard node.reaches(dispatchLevel: DispatchLevel.keptLogs), let client = api.client(of: node, having: .history)
-        else { return nil }
+        guard let client = api.client(of: node) else { return nil }
         return try await withTimeLimit(Limits.answer, on: api.clock) {
             try await client.callNode(.post, UsageHistory.Query.path, json: query).decode([UsageHistory.Series].self)
         }

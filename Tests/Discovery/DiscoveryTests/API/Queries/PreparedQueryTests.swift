@@ -215,27 +215,4 @@ import Testing
             #expect(try await member.ask(.get, "/v1/query/\(name)/execute").status == (name == "a" ? 200 : 403))
         }
     }
-
-    /// While a cluster is upgraded: managers of the version before never get one, nor a table for them.
-    @Test func earlierManagersNeverSeeAQuery() async throws {
-        let member = try LoneMember()
-        let before = CommandLevel.preparedQueries - 1
-        let earlier = Schema(
-            tables: Schema.clusterTables.filter { $0.level <= before }, kinds: DiscoverySchema.kinds,
-            parts: DiscoverySchema.parts)
-        let refusing = LevelledProposer(member, schema: LoneMember.schema) { (before, ["host2"]) }
-        let query = PreparedQuery(
-            id: "q", createdAt: .init(seconds: 1), name: "q", selection: .init(service: "web"))
-        let error = await #expect(throws: StoreError.self) {
-            try await member.store.update(through: refusing, at: .init(seconds: 1)) { try $0.put(query) }
-        }
-        #expect(error?.code == .notYetKnown && member.commands.isEmpty)
-
-        _ = try await member.ask(.put, "/v1/kv/a", "1")
-        let copy = Store(schema: earlier)
-        try copy.restore(member.store.snapshotBytes().bytes)
-        #expect(copy.digest == member.store.digest)
-        try await member.put(query)
-        #expect(throws: StoreError.self) { try Store(schema: earlier).restore(member.store.snapshotBytes().bytes) }
-    }
 }

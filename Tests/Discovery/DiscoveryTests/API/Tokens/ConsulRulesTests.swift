@@ -62,7 +62,6 @@ import Testing
             try rules(#"node_prefix "" { policy = "write" } service_prefix "" { policy = "read" }"#) == wider)
     }
 
-    /// Managers of former versions do not know the names in such rules.
     @Test func aRuleWithANameAllowsNothingElse() throws {
         let policy = try ConsulRules.policy(
             of: #"service "web" { policy = "write" } session_prefix "db" { policy = "read" }"#)

@@ -44,18 +44,9 @@ import Testing
         #expect(try await member.ask(.get, "/v1/acl/token/self").status == 403)
     }
 
-    @Test func rulesForSingleServicesWaitUntilAllManagersKnowThem() async throws {
+    @Test func rulesForSingleServicesAreAccepted() async throws {
         let member = try await member()
         let policy = #"{"Name":"web","Rules":"service \"web\" { policy = \"write\" }"}"#
-        var manager = makeNode("id1", "host1")
-        manager.spec.role = .manager
-        manager.description.protocolVersion = CommandLevel.namedRights - 1
-        try await member.put(manager)
-        let refused = try await member.ask(.put, "/v1/acl/policy", policy)
-        #expect(refused.status == 500 && refused.text.contains("Upgrade clusterd"), "\(refused.text)")
-        #expect(member.store.snapshot.all(SharedPolicy.self).isEmpty)
-        manager.description.protocolVersion = CommandLevel.namedRights
-        try await member.put(manager)
         #expect(try await member.ask(.put, "/v1/acl/policy", policy).status == 200)
     }
 
