@@ -41,8 +41,6 @@ struct DispatcherSessionTests {
             registration: { Registration(description: description, dataPathAddress: "10.0.0.1", statuses: []) })
         let running = Task { await session.run() }
         try await eventually { manager.statuses[task.id]?.state == .running }
-        // This manager is of an earlier version, and would not understand it.
-        #expect(!manager.received.contains { if case .networksApplied = $0 { true } else { false } })
         try await eventually {
             manager.received.contains { if case .heartbeat("x", .some) = $0 { true } else { false } }
         }
@@ -50,8 +48,11 @@ struct DispatcherSessionTests {
         manager.say(.logSubscribe(LogSubscription(id: "l1", taskIDs: [task.id], options: LogOptions(follow: true))))
         try await eventually {
             let entries = manager.received.flatMap { message -> [LogEntry] in
-                if case .logEntries("l1", let entries) = message { return entries }
-                return []
+                if case .logBatch(let batch) = message, batch.subscription == "l1" {
+                    batch.entries(from: "n")
+                } else {
+                    []
+                }
             }
             return Set(entries.map { String(decoding: $0.bytes, as: UTF8.self) }) == ["one\n", "two\n"]
         }
@@ -69,6 +70,33 @@ struct DispatcherSessionTests {
         try await eventually { await worker.tasks().isEmpty }
         running.cancel()
         _ = await running.value
+        await node.close()
+    }
+
+    @Test func leaderOlderThanTheLastReleaseIsLeftAndTasksKeepRunning() async throws {
+        let node = try await TestNode.open(try TestFolder())
+        let (worker, _) = try await openWorker(node, loop: Self.loop.get())
+        let task = makeTask("sleep 600")
+        await worker.apply(AssignmentSet(sequence: 1, tasks: [task], networkState: NetworkState(revision: 1)))
+        try await eventually { await worker.tasks().map(\.status.state) == [.running] }
+        let json: String = #"{"id":"x","heartbeatPeriodNanoseconds":600000000000,"managers":[],"level":2}"#
+        let old = try JSON.decode(Session.self, from: Array(json.utf8))
+        let empty = AssignmentSet(sequence: 1, tasks: [], networkState: NetworkState(revision: 2))
+        let manager = FakeManager { if case .register = $0 { [.registered(old), .assignments(empty)] } else { [] } }
+        let description = NodeDescription(
+            hostname: "h", platform: .init(architecture: "x86_64", os: "linux"), resources: Resources(),
+            engine: EngineDescription(engineVersion: "1"))
+        let session = DispatcherSession(
+            worker: worker, connector: manager,
+            registration: { Registration(description: description, dataPathAddress: "10.0.0.1", statuses: []) })
+        let running = Task { await session.run() }
+        try await eventually { manager.registrations.count >= 2 }
+        #expect(await !session.isConnected)
+        #expect(await worker.tasks().map(\.status.state) == [.running])
+        running.cancel()
+        _ = await running.value
+        await worker.stopAll()
+        try await eventually { await worker.tasks().isEmpty }
         await node.close()
     }
 
@@ -133,13 +161,12 @@ struct DispatcherSessionTests {
         await node.close()
     }
 
-    @Test("tasks end before a host shuts down, unless the manager is of an earlier version", arguments: [true, false])
-    func hostShutdown(isKnown: Bool) async throws {
+    @Test("tasks end before a host shuts down") func hostShutdown() async throws {
         let node = try await TestNode.open(try TestFolder())
         let (worker, _) = try await openWorker(node, loop: Self.loop.get())
         let task = makeTask("sleep 600")
         let session = Session(
-            id: "x", heartbeatPeriodNanoseconds: 60_000_000_000, managers: [], features: isKnown ? .current : nil)
+            id: "x", heartbeatPeriodNanoseconds: 60_000_000_000, managers: [])
         let manager = FakeManager { message in
             guard case .register(let registration) = message else { return [] }
             if registration.isShuttingDown != true {
@@ -150,9 +177,7 @@ struct DispatcherSessionTests {
             }
             var stopped = task
             stopped.desiredState = .shutdown
-            return isKnown
-                ? [.registered(session), .assignmentChanges(AssignmentChanges(sequence: 2, updatedTasks: [stopped]))]
-                : []
+            return [.registered(session), .assignmentChanges(AssignmentChanges(sequence: 2, updatedTasks: [stopped]))]
         }
         let description = NodeDescription(
             hostname: "h", platform: .init(architecture: "x86_64", os: "linux"), resources: Resources(),
@@ -162,9 +187,9 @@ struct DispatcherSessionTests {
             registration: { Registration(description: description, dataPathAddress: "10.0.0.1", statuses: []) })
         let running = Task { await agent.run() }
         try await eventually { manager.statuses[task.id]?.state == .running }
-        #expect(await agent.handOverTasks(within: .seconds(600)) == isKnown)
-        #expect(await worker.tasks().map(\.status.state) == [isKnown ? .shutdown : .running])
-        #expect(await agent.ending?.isConfirmed == isKnown)
+        #expect(await agent.handOverTasks(within: .seconds(600)))
+        #expect(await worker.tasks().map(\.status.state) == [.shutdown])
+        #expect(await agent.ending?.isConfirmed == true)
         await worker.stopAll()
         try await eventually { await worker.tasks().isEmpty }
         running.cancel()
@@ -172,13 +197,12 @@ struct DispatcherSessionTests {
         await node.close()
     }
 
-    @Test(
-        "a stop is announced, and confirmed only by a manager that knows it", arguments: [true, false], [true, false])
-    func plannedStop(isKnown: Bool, isConnected: Bool) async throws {
+    @Test("a stop is announced and confirmed", arguments: [true, false])
+    func plannedStop(isConnected: Bool) async throws {
         let node = try await TestNode.open(try TestFolder())
         let (worker, _) = try await openWorker(node, loop: Self.loop.get())
         let session = Session(
-            id: "x", heartbeatPeriodNanoseconds: 60_000_000_000, managers: [], features: isKnown ? .current : nil)
+            id: "x", heartbeatPeriodNanoseconds: 60_000_000_000, managers: [])
         let manager = FakeManager { if case .register = $0 { [.registered(session)] } else { [] } }
         let description = NodeDescription(
             hostname: "h", platform: .init(architecture: "x86_64", os: "linux"), resources: Resources(),
@@ -191,8 +215,8 @@ struct DispatcherSessionTests {
             await agent.run()
         }
         if isConnected { try await eventually { await agent.isConnected } }
-        #expect(await agent.announceStop(within: .seconds(600)) == isKnown)
-        if isKnown { #expect(manager.registrations.map(\.isStopping) == (isConnected ? [nil, true] : [true])) }
+        #expect(await agent.announceStop(within: .seconds(600)))
+        #expect(manager.registrations.map(\.isStopping) == (isConnected ? [nil, true] : [true]))
         running.cancel()
         try await running.value
         await node.close()
@@ -208,7 +232,7 @@ struct DispatcherSessionTests {
             case .register:
                 [
                     .registered(
-                        Session(id: "x", heartbeatPeriodNanoseconds: period, managers: [], features: .current)),
+                        Session(id: "x", heartbeatPeriodNanoseconds: period, managers: [])),
                     .assignments(AssignmentSet(sequence: 1, tasks: [], networkState: NetworkState(revision: 4))),
                 ]
             case .heartbeat: [.heartbeat(periodNanoseconds: period)]
@@ -226,10 +250,6 @@ struct DispatcherSessionTests {
             manager.received.compactMap { if case .networksApplied(let revision) = $0 { revision } else { nil } }
         }
         try await eventually { acknowledged() == [4] }
-        #expect(
-            manager.registrations.first?.features == .current.subtracting([.images, .volumes, .volumeOrders]),
-            "this session has neither images nor volumes"
-        )
         let next = NetworkStateChanges(base: 4, revision: 6)
         manager.say(.assignmentChanges(AssignmentChanges(sequence: 2, networkChanges: next)))
         try await eventually { acknowledged() == [4, 6] }

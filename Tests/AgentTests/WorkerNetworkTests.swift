@@ -27,8 +27,8 @@ struct WorkerNetworkTests {
     @Test func connectionsWaitOnTheNodeOfAPreviousLeaderWithoutAManager() async throws {
         let node = try await TestNode.open(try TestFolder())
         let (worker, networking) = try await openWorker(node)
-        await worker.apply(
-            AssignmentSet(sequence: 1, tasks: [makeTask("sleep 600", id: "led")], networkState: try state(1, [])))
+        let tasks = [makeTask("sleep 600", id: "led")]
+        await worker.apply(AssignmentSet(sequence: 1, tasks: tasks, networkState: try state(1, [])))
         try await eventually { await taskState(worker, "led") == .running }
 
         // The task has no claim, and the managers still take it for the leader.
@@ -39,7 +39,7 @@ struct WorkerNetworkTests {
             PublishedPort(serviceID: "s1", transport: .tcp, port: 8001, targetPort: 80),
             PublishedPort(serviceID: "s2", transport: .tcp, port: 8002, targetPort: 80),
         ]
-        await worker.apply(AssignmentChanges(sequence: 2, networkState: stale))
+        await worker.apply(AssignmentSet(sequence: 2, tasks: tasks, networkState: stale))
         try await eventually { networking.state.withLock { $0.revision } == 2 }
         let applied = networking.state.withLock { $0 }
         #expect(applied.networks[0].endpoints.map(\.isReady) == [false])
@@ -57,7 +57,7 @@ struct WorkerNetworkTests {
         try await eventually { await taskState(worker, "lasts") == .running }
         try await eventually { networking.sandboxes == ["lasts"] }
 
-        await worker.apply(AssignmentChanges(sequence: 2, networkState: try state(2, ["ends", "lasts"])))
+        await worker.apply(AssignmentSet(sequence: 2, tasks: tasks, networkState: try state(2, ["ends", "lasts"])))
         #expect(networking.ready.withLock { $0 } == ["lasts"])
         // Later changes from the managers are based on their own state.
         #expect(await worker.networks.flatMap(\.endpoints).map(\.isReady) == [true, true])

@@ -16,9 +16,6 @@ extension DispatcherSession {
         /// Whether the leader has stored it.
         var isConfirmed = false
 
-        /// The feature of a leader that acts on it.
-        var feature: DispatchFeatures { reason == .hostShutdown ? .hostShutdown : .plannedStop }
-
         func add(to registration: inout Registration) {
             switch reason {
             case .hostShutdown:
@@ -43,7 +40,6 @@ extension DispatcherSession {
     }
 
     /// Waits until the leader has stored the shutdown and was sent all statuses. Otherwise it would take the node for lost.
-    /// Leaders up to version 0.5.0 do not confirm a shutdown, so the wait then lasts for `limit`.
     public func finishReports(within limit: Duration) async {
         _ = try? await time.poll(every: Self.pollInterval, within: limit) {
             if await worker.isAlone { return true }
@@ -58,17 +54,15 @@ extension DispatcherSession {
     }
 
     /// Records the leader's response to a registration that announced the stop.
-    func confirmStop() {
-        if let feature = ending?.feature, features.contains(feature) { ending?.isConfirmed = true }
-    }
+    func confirmStop() { ending?.isConfirmed = true }
 
-    /// Registers again and waits until `isDone`. Gives up at once if the leader runs a version without the feature.
+    /// Registers again and waits until `isDone`.
     private func announce(_ ending: Ending, within limit: Duration, until isDone: () async -> Bool) async {
         await worker.stopRestarting()
         self.ending = ending
         changes.wake()
         _ = try? await time.poll(every: Self.pollInterval, within: limit) {
-            await isDone() || (isConnected && !features.contains(ending.feature))
+            await isDone()
         }
     }
 

@@ -45,14 +45,12 @@ extension DispatcherSession {
         pathChanges.wake()
     }
 
-    /// - Parameter level: the `DispatchLevel` of the leader.
-    func reportPaths(_ connection: any DispatcherConnection, level: Int) async throws {
+    func reportPaths(_ connection: any DispatcherConnection) async throws {
         let changes = Signal()
         pathChanges = changes
         if !silentNodes.isEmpty || !nodesLosingLargePackets.isEmpty { changes.wake() }
         for await _ in changes.wakes {
             try await connection.send(.silentNodes(silentNodes))
-            guard level >= DispatchLevel.largeProbes else { continue }
             try await connection.send(.nodesLosingLargePackets(nodesLosingLargePackets))
         }
         throw CancellationError()
@@ -80,16 +78,8 @@ extension DispatcherSession {
     /// The node's description of itself, without its tasks.
     func describe() async -> Registration {
         var message = await registration()
-        var features = message.features ?? .current
-        if worker.images == nil { features.remove(.images) }
-        if volumes == nil { features.remove(.volumes) }
-        if volumes?.work == nil { features.remove(.volumeOrders) }
-        let programs = volumes?.work?.abilities ?? []
-        if programs.contains(.btrfs) { features.insert(.btrfs) }
-        if proxy != nil, NodeProxy.isInstalled { features.insert(.proxy) }
-        message.features = features
-        message.level = DispatchLevel.current
-        message.abilities = HostAbility.all(in: features.subtracting(.btrfs)) + programs
+        if proxy != nil, NodeProxy.isInstalled { message.abilities?.append(.haproxy) }
+        message.abilities? += volumes?.work?.abilities ?? []
         ending?.add(to: &message)
         return message
     }

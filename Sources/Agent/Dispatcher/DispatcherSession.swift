@@ -63,10 +63,8 @@ public actor DispatcherSession {
     /// All managers as last heard; tried first next time.
     public var managers: [ManagerEndpoint] { known.endpoints }
     private var sequence: UInt64?
-    /// Features of the manager that has this node registered, or had it last.
-    public private(set) var features: DispatchFeatures = []
-    /// The `DispatchLevel` of the manager of the last session.
-    public private(set) var level = 0
+    /// Whether the refusal of a leader's version has been logged since the last session.
+    private var hasLoggedOldLeader: Bool = false
     /// Revision of the network state that the manager was told of last.
     private var acknowledged: UInt64?
     /// The networks at the registration, until the first assignments have come.
@@ -207,8 +205,7 @@ public actor DispatcherSession {
         sessionID = session.id
         await worker.noteRegistration(on: machineMarks())
         self.connection = connection
-        features = session.features ?? []
-        level = session.level ?? 0
+        hasLoggedOldLeader = false
         if message.isStopping == true || message.isShuttingDown == true { confirmStop() }
         heartbeatPeriod = .nanoseconds(max(50_000_000, session.heartbeatPeriodNanoseconds))
         await remember(session.managers)
@@ -221,7 +218,7 @@ public actor DispatcherSession {
         over connection: any DispatcherConnection, in session: Session, _ changes: Signal, _ moves: Signal,
         _ proxyReports: ProxyReporter?, _ floatingChanges: Signal?
     ) async throws {
-        let reporter = (features.contains(.volumes) ? volumes : nil).map {
+        let reporter = volumes.map {
             VolumeReporter(volumes: $0, connection: connection, time: time)
         }
         probeRequests = Signal()
@@ -232,35 +229,30 @@ public actor DispatcherSession {
             group.addTask { try await self.listen() }
             group.addTask { try await self.report(connection, reporter) }
             group.addTask { try await self.registerAgain(connection, changes) }
-            if let images = worker.images, features.contains(.images) {
+            if let images = worker.images {
                 group.addTask { try await images.reportChanges(over: connection) }
+            } else {
+                // The leader waits for the report of every node.
+                try await connection.send(.images(ImageReport(isWhole: true, images: [])))
             }
             if let reporter { group.addTask { try await reporter.run() } }
-            if let work = volumes?.work, features.contains(.volumeOrders) {
+            if let work = volumes?.work {
                 group.addTask { [time] in try await VolumeWorkReporter(work: work, time: time).run(connection) }
             }
-            if let proxyReports, features.contains(.routes) { group.addTask { try await proxyReports.run(connection) } }
-            if let floating, let floatingChanges, session.level ?? 0 >= DispatchLevel.floatingAddress {
+            if let proxyReports { group.addTask { try await proxyReports.run(connection) } }
+            if let floating, let floatingChanges {
                 group.addTask {
                     try await floating.report(over: connection, wokenBy: floatingChanges) {
                         try await self.checkAnswers()
                     }
                 }
             }
-            if session.level ?? 0 >= DispatchLevel.pathProbes {
-                group.addTask { try await self.reportPaths(connection, level: session.level ?? 0) }
-            }
-            if session.level ?? 0 >= DispatchLevel.identities {
-                group.addTask { [worker] in try await worker.requestIdentityTokens(over: connection) }
-            }
-            if session.level ?? 0 >= DispatchLevel.taskReports {
-                group.addTask { [worker] in try await worker.sendReports(over: connection) }
-            }
-            if features.contains(.usage) {
-                group.addTask { [worker, jitter] in
-                    var meter = UsageMeter(worker, jitter: jitter)
-                    try await meter.run(connection)
-                }
+            group.addTask { try await self.reportPaths(connection) }
+            group.addTask { [worker] in try await worker.requestIdentityTokens(over: connection) }
+            group.addTask { [worker] in try await worker.sendReports(over: connection) }
+            group.addTask { [worker, jitter] in
+                var meter = UsageMeter(worker, jitter: jitter)
+                try await meter.run(connection)
             }
             group.addTask {
                 for await _ in moves.wakes { throw End.moved }
@@ -287,6 +279,7 @@ public actor DispatcherSession {
             lastHeard = time.monotonic
             switch message {
             case .registered(let session):
+                try checkVersion(of: session)
                 known.noteRegistration()
                 return session
             case .redirect(let endpoints):
@@ -299,6 +292,14 @@ public actor DispatcherSession {
             default: continue
             }
         }
+        throw End.closed
+    }
+
+    /// Leaves a leader that is too old, before it sends assignments. The node's containers keep running.
+    private func checkVersion(of session: Session) throws {
+        guard let refusal = ProtocolVersion.refusal(of: "the leader", version: session.protocolVersion) else { return }
+        if !hasLoggedOldLeader { log.error("refused the leader", ["reason": refusal]) }
+        hasLoggedOldLeader = true
         throw End.closed
     }
 
@@ -340,7 +341,7 @@ public actor DispatcherSession {
             try await acknowledgeNetworks(connection)
         case .managers(let endpoints): await remember(endpoints)
         case .logSubscribe(let subscription):
-            await logs.begin(subscription, over: connection, inBatches: features.contains(.logBatches))
+            await logs.begin(subscription, over: connection)
         case .logCancel(let id): await logs.cancel(id)
         case .logMore(let id, let bytes): await logs.allow(bytes, of: id)
         // The connector has acted on it.
@@ -370,10 +371,6 @@ public actor DispatcherSession {
             throw EngineError(
                 .conflict, "this node is not connected to a manager, which gives the container its address")
         }
-        guard features.contains(.attachments) else {
-            throw EngineError(
-                .unsupported, "the managers run an earlier version of clusterd: only services can use their networks")
-        }
         try await connection.send(.attach(request))
     }
 
@@ -392,7 +389,7 @@ public actor DispatcherSession {
 
     /// Says which network state the node holds, where that is another one than before.
     private func acknowledgeNetworks(_ connection: any DispatcherConnection) async throws {
-        guard features.contains(.networkChanges), let revision = await worker.appliedNetworks,
+        guard let revision = await worker.appliedNetworks,
             revision != acknowledged
         else { return }
         acknowledged = revision

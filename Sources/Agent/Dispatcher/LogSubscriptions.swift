@@ -12,8 +12,7 @@ actor LogSubscriptions {
 
     init(worker: Worker) { self.worker = worker }
 
-    /// - Parameter inBatches: whether the manager takes `LogBatch`.
-    func begin(_ subscription: LogSubscription, over connection: any DispatcherConnection, inBatches: Bool) {
+    func begin(_ subscription: LogSubscription, over connection: any DispatcherConnection) {
         guard !jobs.contains(subscription.id) else { return }
         let window = jobs.count < Self.maximum ? LogWindow(subscription.window) : nil
         windows[subscription.id] = window
@@ -22,7 +21,6 @@ actor LogSubscriptions {
             do {
                 guard let window else { throw EngineError(.conflict, "too many logs are being read at once") }
                 try await worker.sendLogs(subscription) { batch in
-                    guard inBatches else { return try await Self.send(batch, from: worker.nodeID, connection) }
                     try await window.take(batch.size)
                     try await connection.send(.logBatch(batch))
                 }
@@ -46,17 +44,5 @@ actor LogSubscriptions {
     func endAll() {
         jobs.cancelAll()
         windows = [:]
-    }
-
-    /// As managers of earlier versions take it.
-    private static func send(
-        _ batch: LogBatch, from nodeID: String, _ connection: any DispatcherConnection
-    ) async throws {
-        var rest = batch.entries(from: nodeID)[...]
-        while !rest.isEmpty {
-            let entries = Array(rest.prefix(DispatchLimits.logEntriesPerMessage))
-            rest = rest.dropFirst(entries.count)
-            try await connection.send(.logEntries(subscription: batch.subscription, entries))
-        }
     }
 }

@@ -62,12 +62,7 @@ public struct ContainerAttachments: OverlayNetworking {
         spec.attachment = ContainerAttachment(
             containerID: container.id, addresses: endpoint.address.map { [endpoint.network: "\($0)"] })
         let request = AttachmentRequest(taskID: Identifier.random(), containerName: container.name, spec: spec)
-        let task = try await worker.place(for: request) { try await session.ask(for: request) }
-        guard let wanted = endpoint.address, !task.endpoints().contains(where: { $0.address.address == wanted }) else {
-            return task
-        }
-        throw EngineError(
-            .unsupported, "the managers run an earlier version of clusterd, which chooses addresses itself")
+        return try await worker.place(for: request) { try await session.ask(for: request) }
     }
 
     /// Has the managers change the names of its places.

@@ -149,7 +149,6 @@ public actor Worker {
     /// state than this node's: it then needs the whole set.
     @discardableResult
     public func apply(_ changes: AssignmentChanges) async -> Bool {
-        if let state = changes.networkState { await apply(state) }
         if let changes = changes.networkChanges {
             guard let state = networkState.applying(changes) else { return false }
             await apply(state, after: changes)

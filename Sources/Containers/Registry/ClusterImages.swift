@@ -48,7 +48,7 @@ package final class ClusterImages: Sendable {
         answer = OwnImages(DistributionRoutes(images: engine.images), nodes: nodes, time: engine.time).respond
         let (events, listener) = (engine.containers.events, listener)
         let upkeep = ImageUpkeep(engine: engine, clock: engine.time, shrinkCache: shrinkCache, changed: listener.wake) {
-            await nodes.leaderHas(.imageVersions)
+            await nodes.hasLeader()
         }
         self.upkeep = upkeep
         // Lives as long as the process.
@@ -69,10 +69,10 @@ package final class ClusterImages: Sendable {
     ///
     /// - Parameters:
     ///   - dial: opens a stream to the image service of another node.
-    ///   - leader: the leader and its features; nil while the node is not registered with one.
+    ///   - leader: the leader; nil while the node is not registered with one.
     package func connect(
         dial: @escaping @Sendable (ManagerEndpoint) async throws -> any ByteStream,
-        leader: @escaping @Sendable () async -> (endpoint: ManagerEndpoint, features: DispatchFeatures)?
+        leader: @escaping @Sendable () async -> ManagerEndpoint?
     ) {
         nodes.connect(ImageLinks.Route(dial: dial, find: leader))
     }
@@ -98,8 +98,7 @@ package final class ClusterImages: Sendable {
         if await has(image) { return }
         let reference = try ImageReference(image).withDefaultTag
         if try await unpackHeld(reference) { return }
-        // Managers of earlier versions have the node say what it lacks.
-        if await nodes.leaderHas(.images) == false { return }
+        guard nodes.isConnected else { return }
         try await get(reference, searching: Limits.search, login?.meant(for: reference), progress)
     }
 

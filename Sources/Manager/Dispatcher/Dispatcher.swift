@@ -130,9 +130,9 @@ package actor Dispatcher {
             try await connection.send(.refused(reason: Self.removed(nodeID)))
             return
         }
+        guard try await accepts(version: registration.description.protocolVersion, of: nodeID) else { return }
         arrivals += 1
-        let session = AgentSession(
-            nodeID: nodeID, arrival: arrivals, level: registration.level ?? 0, connection: connection)
+        let session = AgentSession(nodeID: nodeID, arrival: arrivals, connection: connection)
         if try await isHeldByAnother(nodeID, than: registration) {
             return try await refuseCopy(of: nodeID, registration, on: connection)
         }
@@ -156,6 +156,22 @@ package actor Dispatcher {
         }
     }
 
+    /// Whether an agent of this `ProtocolVersion` gets a session. Otherwise the step to take becomes the problem of its node.
+    ///
+    /// The agent is not sent `ManagerMessage.refused`, which would make it stop its containers.
+    private func accepts(version: Int?, of nodeID: String) async throws -> Bool {
+        guard let refusal = ProtocolVersion.refusal(of: "this node", version: version) else { return true }
+        guard store.snapshot.read(Node.self, nodeID, { $0.problem != refusal }) == true else { return false }
+        try await store.update(through: proposer, at: clock.wall) { transaction in
+            guard var node = transaction.get(Node.self, nodeID) else { return }
+            (node.problem, node.conditions) = (refusal, nil)
+            node.description.protocolVersion = version
+            try transaction.put(node)
+        }
+        log.error("refused the registration of a node", ["node": nodeID, "reason": refusal])
+        return false
+    }
+
     /// Stores the registration that opens a session. The time that this takes is not the node's silence.
     private func storeFirst(_ registration: Registration, of nodeID: String) async throws {
         liveness.beginRegistration(of: nodeID, at: clock.monotonic)
@@ -169,7 +185,7 @@ package actor Dispatcher {
             .registered(
                 Session(
                     id: session.id, heartbeatPeriodNanoseconds: liveness.period.inNanoseconds,
-                    managers: await members.managers(), features: .current, level: DispatchLevel.current)))
+                    managers: await members.managers())))
     }
 
     /// Takes the place of the node's earlier session, if there is one; false if a later one is here already.
@@ -180,13 +196,11 @@ package actor Dispatcher {
             deliveries[previous.id] = nil
             forgetReports(of: session.nodeID)
         }
-        let features = registration.features ?? []
-        if !features.contains(.images) { images.expectNoReport(from: session.nodeID) }
         proxies.connect(session.nodeID, registration)
         floating.connect(session)
         volumes.connect(session)
         deliveries[session.id] = AssignmentDelivery(
-            features: features, level: registration.level ?? 0, held: registration.endpoints ?? [:])
+            abilities: registration.abilities ?? [], held: registration.endpoints ?? [:])
         // It may have become a node of its own. Otherwise its next notice comes soon.
         excluded = excluded.filter { $0.key.address != registration.dataPathAddress }
         concerned.add(session.nodeID)
@@ -262,8 +276,6 @@ package actor Dispatcher {
         case .networksApplied(let revision):
             deliveries[session.id]?.acknowledge(revision)
             if drain.isSpreading { lookAtLeavingTasks() }
-        case .logEntries(let subscription, let entries):
-            logs.deliver(entries, to: subscription, from: session.nodeID)
         case .logBatch(let batch): logs.deliver(batch, from: session.nodeID)
         case .logEnd(let subscription, let error):
             logs.end(subscription, from: session.nodeID, error: error)

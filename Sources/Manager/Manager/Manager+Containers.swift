@@ -29,7 +29,7 @@ extension Manager {
             guard let dispatcher else {
                 throw HTTPError.notLeading
             }
-            if try await dispatcher.takesContainerCalls(id, name: name) { return }
+            if await dispatcher.isConnected(id) { return }
             let isDown = store.snapshot.get(Node.self, id).map { $0.status.state == .down } ?? true
             guard !isDown, clock.monotonic < deadline else {
                 throw HTTPError(

@@ -36,7 +36,7 @@ extension NodeNetwork {
         if let device = probes.devices[false], let own = device.ownAddress {
             let targets = peers.map { ($0.address, paths.address(for: $0.tunnelAddress)) }
             try device.introduce(to: Dictionary(targets) { first, _ in first })
-            // Silence is no fault here: a node of an earlier version, or without an unencrypted network, has no such address.
+            // Silence is no fault here: a node without an unencrypted network has no such address.
             outcome.withoutTCP += try await test(addresses, from: own.address, in: device.segment.namespace).withoutTCP
         }
         return (

@@ -119,9 +119,9 @@ public actor NodeNetwork {
     /// Whether this host has IPv6, and so can give containers IPv6 addresses.
     public static var hasIPv6: Bool { NamespaceSetting.hasIPv6 }
 
-    /// The features of networks that this host's kernel lacks.
-    public var missingFeatures: DispatchFeatures {
-        [Self.hasIPv6 ? [] : .ipv6, BridgeFiltering.isAvailable ? [] : .policies]
+    /// The abilities of this host's kernel that networks need.
+    public var abilities: [HostAbility] {
+        (Self.hasIPv6 ? [.ipv6] : []) + (BridgeFiltering.isAvailable ? [.bridgeFiltering] : [])
     }
 
     // MARK: State

@@ -95,13 +95,12 @@ extension NodeNetwork {
     }
 
     private func findUsedPaths(in state: NetworkState) {
-        let skipped = Set(paths.probing?.skipped ?? []).union([configuration.nodeID])
         var targets: [OverlayPath: PathProbes.Target] = [:]
         for network in state.networks where paths.probing != nil && probes.devices[network.isEncrypted] != nil {
             let size = mtu(of: network)
             for endpoint in network.endpoints where endpoint.isReady {
                 let path = OverlayPath(nodeID: endpoint.nodeID, isEncrypted: network.isEncrypted)
-                guard targets[path]?.mtu ?? 0 < size, !skipped.contains(path.nodeID) else { continue }
+                guard targets[path]?.mtu ?? 0 < size, path.nodeID != configuration.nodeID else { continue }
                 let address = path.isEncrypted ? endpoint.tunnelAddress : paths.address(for: endpoint.tunnelAddress)
                 targets[path] = .init(address: address, tag: probes.targets[path]?.tag ?? tag(of: path), mtu: size)
             }

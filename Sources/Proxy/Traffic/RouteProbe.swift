@@ -26,7 +26,7 @@ public struct RouteProbe: Codable, Sendable, Equatable {
     public var address: String
     public var key: String?
     public var timeoutMilliseconds: Int
-    /// The SHA-256 fingerprints of the certificates that the proxy may serve; nil for any. It needs `DispatchLevel.certificateProbes`.
+    /// The SHA-256 fingerprints of the certificates that the proxy may serve; nil for any.
     public var fingerprints: [String]?
 
     public init(url: String, address: String, key: String?, timeout: Duration) {

@@ -83,18 +83,4 @@ import Testing
             #expect(answers.map { $0?.status.code } == [200, nil, nil, nil, nil])
         }
     }
-
-    @Test func batchesAreAllowedOnlyWhileAllManagersKnowThem() async throws {
-        try await TestManager.run { manager in
-            let node = try await leadingNode(manager)
-            for level in [CommandLevel.batches, CommandLevel.batches - 1, CommandLevel.batches] {
-                try await manager.change(manager.identity.nodeID) { $0.description.protocolVersion = level }
-                try await eventually("the level") {
-                    manager.raft.allowsBatches.load(ordering: .relaxed) == (level == CommandLevel.batches)
-                }
-                let answer = try await text(node.respond(onPort: HTTPRequest(.put, "/v1/kv/a")))
-                #expect(answer == "200 true")
-            }
-        }
-    }
 }

@@ -28,9 +28,7 @@ struct WorkerDiscoveryTests {
         }
     }
 
-    private static func run(
-        features: DispatchFeatures = .current, _ body: (TestManager, Worker) async throws -> Void
-    ) async throws {
+    private static func run(_ body: (TestManager, Worker) async throws -> Void) async throws {
         try await TestManager.run { manager in
             let joined = try await manager.admit(.worker)
             try await joined.channel.send(json: JoinerMessage.ready)
@@ -41,8 +39,7 @@ struct WorkerDiscoveryTests {
             let endpoint = ManagerEndpoint(nodeID: manager.identity.nodeID, address: manager.address)
             node.setStarting(false)
             node.changeWay {
-                $0.reach = ManagerReach(
-                    links: links, level: { DispatchLevel.current }, leader: { (endpoint, features) })
+                $0.reach = ManagerReach(links: links) { endpoint }
                 $0.nodeID = joined.id
             }
             node.follow()
@@ -141,10 +138,8 @@ struct WorkerDiscoveryTests {
     }
 
     /// The manager knows the token, and only the worker knows which service an ID is that of.
-    @Test(arguments: [true, false])
-    func aTokenForOneServiceHoldsOnWorkers(isAnnounced: Bool) async throws {
-        let features = isAnnounced ? DispatchFeatures.current : DispatchFeatures.current.subtracting(.namedRights)
-        try await Self.run(features: features) { manager, worker in
+    @Test func aTokenForOneServiceHoldsOnWorkers() async throws {
+        try await Self.run { manager, worker in
             try await eventually { worker.node.catalog.current.node(id: worker.id) != nil }
             let folder = try TemporaryDirectory("services")
             let node = worker.node
@@ -170,22 +165,12 @@ struct WorkerDiscoveryTests {
             }
             // Once the manager knows the token. Before, there is no access control.
             try await eventually { try await status(.get, "kv/a") == 403 }
-            // A manager that does not know such rules allows nothing by them.
-            let allowed = isAnnounced ? 200 : 403
-            #expect(try await status(.put, "agent/service/register", #"{"Name":"web"}"#) == allowed)
-            #expect(try await status(.get, "agent/services") == allowed)
+            #expect(try await status(.put, "agent/service/register", #"{"Name":"web"}"#) == 200)
+            #expect(try await status(.get, "agent/services") == 200)
             #expect(try await status(.put, "agent/check/pass/service:db") == 403)
             #expect(try await status(.put, "agent/service/deregister/db") == 403)
-            #expect(try await status(.put, "agent/service/deregister/web") == allowed)
+            #expect(try await status(.put, "agent/service/deregister/web") == 200)
             #expect(try await worker.ask(.get, "/v1/health/service/db", token: word).text == "[]")
-        }
-    }
-
-    /// Commit e1f7ec4 does not know these channels.
-    @Test func managersOfAFormerVersionAreNotAsked() async throws {
-        try await Self.run(features: DispatchFeatures.current.subtracting(.discovery)) { _, worker in
-            let answer = try await worker.ask(.get, "/v1/kv/a")
-            #expect(answer.status == 500 && answer.text.contains("upgrade them"))
         }
     }
 }

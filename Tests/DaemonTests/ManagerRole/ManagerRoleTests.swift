@@ -134,13 +134,17 @@ struct ManagerRoleTests {
         }
     }
 
-    @Test func aHostOfAnEarlierVersionJoinsOnlyAsAWorker() async throws {
+    @Test(arguments: [NodeRole.worker, .manager])
+    func hostOfAnOlderVersionIsRefusedFinallyAndANewerOneJoins(role: NodeRole) async throws {
         try await TestManager.run { manager in
-            let refusal = await #expect(throws: TestManager.Refusal.self) {
-                try await manager.admit(.manager, level: 12)
+            let last: Int = ProtocolVersion.oldestAccepted
+            for (version, step) in [(last - 1, "Stop clusterd on all nodes"), (last, "Upgrade clusterd there")] {
+                let refusal = await #expect(throws: TestManager.Refusal.self) {
+                    try await manager.admit(role, version: version)
+                }
+                #expect(refusal?.reason.contains(step) == true && refusal?.isFinal == true)
             }
-            #expect(refusal?.reason.contains("too old to be a manager") == true)
-            let joined = try await manager.admit(.worker, level: 12)
+            let joined = try await manager.admit(role, version: ProtocolVersion.current + 1)
             #expect(manager.node(joined.id) != nil)
             joined.channel.close()
         }

@@ -119,6 +119,7 @@ struct TestManager: Sendable {
     /// The manager's answer to a node that it does not admit.
     struct Refusal: Error {
         let reason: String
+        var isFinal: Bool = false
     }
 
     struct Joined {
@@ -130,7 +131,7 @@ struct TestManager: Sendable {
     /// A node that was admitted, and is to say whether it is ready.
     func admit(
         _ nodeRole: NodeRole, at address: String = "127.0.0.1:1", key: PrivateKey = .generate(),
-        level: Int = CommandLevel.current
+        version: Int = ProtocolVersion.current
     ) async throws -> Joined {
         let tokens = secrets?.joinTokens
         let token = (nodeRole == .manager ? tokens?.manager : tokens?.worker) ?? ""
@@ -144,11 +145,11 @@ struct TestManager: Sendable {
                     token: token, certificateRequest: Data(CertificateRequest(signedBy: key).der),
                     description: NodeDescription(
                         hostname: "new", platform: .init(architecture: "x86_64", os: "linux"), resources: Resources(),
-                        engine: EngineDescription(engineVersion: "1"), protocolVersion: level),
+                        engine: EngineDescription(engineVersion: "1"), protocolVersion: version),
                     advertiseAddress: address,
                     dataPathAddress: "127.0.0.1", availability: .active)))
         let message = try await channel.receive(json: JoinHostMessage.self)
-        if case .refused(let reason, _)? = message { throw Refusal(reason: reason) }
+        if case .refused(let reason, let isFinal)? = message { throw Refusal(reason: reason, isFinal: isFinal == true) }
         guard case .admitted(let answer)? = message else { throw ChannelError.truncated }
         let roots = try Certificate.all(pem: [UInt8]((answer.roots ?? "").utf8))
         return Joined(

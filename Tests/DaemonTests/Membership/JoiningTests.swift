@@ -38,9 +38,10 @@ import Testing
         let certificate = try authority.issue(
             CertificateRequest(der: Array(request.certificateRequest)),
             to: PeerIdentity(nodeID: "n1", role: .worker, clusterID: "c1"))
+        let pem: String = String(decoding: (root ?? authority).root.pem, as: UTF8.self)
         return JoinAnswer(
-            certificate: String(decoding: certificate.pem, as: UTF8.self),
-            rootCertificate: String(decoding: (root ?? authority).root.pem, as: UTF8.self), dataPathPort: 4789,
+            certificate: String(decoding: certificate.pem, as: UTF8.self), rootCertificate: pem, roots: pem,
+            dataPathPort: 4789,
             managers: [])
     }
 

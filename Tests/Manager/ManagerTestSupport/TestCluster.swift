@@ -228,11 +228,14 @@ struct TestCluster: Sendable {
 
     func state(of task: String) -> TaskState? { snapshot.get(ClusterTask.self, task)?.status.state }
 
+    /// What the host of a node has, unless a test changes it.
+    static let abilities: [HostAbility] = [.ipv6, .bridgeFiltering, .rsync, .restic]
+
     static func node(_ id: String, address: String = "192.0.2.1", state: NodeState = .ready) -> Node {
         var node = Node(
             id: id, createdAt: start, spec: NodeSpec(role: .worker), description: description(id),
             status: NodeStatus(state: state, address: address), dataPathAddress: address)
-        node.abilities = [.ipv6, .bridgeFiltering, .rsync, .restic]
+        node.abilities = abilities
         return node
     }
 
@@ -240,7 +243,8 @@ struct TestCluster: Sendable {
         NodeDescription(
             hostname: hostname, platform: .init(architecture: "x86_64", os: "linux"),
             resources: Resources(nanoCPUs: 4_000_000_000, memoryBytes: 8 << 30),
-            engine: EngineDescription(engineVersion: "1"), hostNetwork: HostNetwork())
+            engine: EngineDescription(engineVersion: "1"), protocolVersion: ProtocolVersion.current,
+            hostNetwork: HostNetwork())
     }
 }
 

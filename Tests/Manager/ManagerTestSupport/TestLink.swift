@@ -39,16 +39,15 @@ final class TestLink: DispatchConnection {
 
     func say(_ message: AgentMessage) { toManager.continuation.yield(message) }
 
-    /// - Parameter features: none, as an agent of an earlier version.
     func register(
         _ nodeID: String, address: String = "192.0.2.1", cluster: String? = nil, statuses: [TaskStatusUpdate] = [],
-        features: DispatchFeatures? = nil, problem: String? = nil, isShuttingDown: Bool? = nil
+        abilities: [HostAbility] = TestCluster.abilities, problem: String? = nil, isShuttingDown: Bool? = nil
     ) {
         say(
             .register(
                 Registration(
                     description: TestCluster.description(nodeID), dataPathAddress: address, clusterAddress: cluster,
-                    statuses: statuses, features: features, problem: problem, isShuttingDown: isShuttingDown)))
+                    statuses: statuses, abilities: abilities, problem: problem, isShuttingDown: isShuttingDown)))
     }
 
     func report(_ taskID: String, _ state: TaskState) {

@@ -79,12 +79,13 @@ struct World {
         let description = NodeDescription(
             hostname: id, platform: .init(architecture: "x86_64", os: "linux"),
             resources: Resources(nanoCPUs: 4_000_000_000, memoryBytes: 8 << 30),
-            engine: EngineDescription(engineVersion: "1"), hostNetwork: HostNetwork())
+            engine: EngineDescription(engineVersion: "1"), protocolVersion: ProtocolVersion.current,
+            hostNetwork: HostNetwork())
         var node = Node(
             id: id, createdAt: now, spec: NodeSpec(role: .worker), description: description,
             status: NodeStatus(state: .ready, address: "192.0.2.1"), dataPathAddress: "192.0.2.1")
         node.features = .current
-        node.abilities = [.ipv6, .bridgeFiltering, .rsync, .restic]
+        node.abilities = TestCluster.abilities
         let made = node
         try commit { try $0.put(made) }
         machines[id] = Machine()

@@ -74,8 +74,7 @@ struct Day {
                 var node = Node(
                     id: "node\(index)", createdAt: Self.start, spec: NodeSpec(role: .worker), description: description,
                     status: NodeStatus(state: .ready))
-                node.features = .current
-                node.dispatchLevel = DispatchLevel.current
+                node.abilities = []
                 try transaction.put(node)
             }
         }

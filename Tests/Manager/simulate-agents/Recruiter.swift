@@ -36,7 +36,7 @@ final class Recruiter: Sendable {
         let description = NodeDescription(
             hostname: "agent\(number + 1)", platform: .init(architecture: "x86_64", os: "linux"),
             resources: Resources(nanoCPUs: 64_000_000_000, memoryBytes: 256 << 30),
-            engine: EngineDescription(engineVersion: "simulated"))
+            engine: EngineDescription(engineVersion: "simulated"), protocolVersion: ProtocolVersion.current)
         let request = JoinRequest(
             token: token.description, certificateRequest: Data(CertificateRequest(signedBy: key).der),
             description: description, advertiseAddress: "\(address):2377", dataPathAddress: address,
@@ -60,8 +60,7 @@ final class Recruiter: Sendable {
         return Member(
             credentials: try answer.credentials(key: key, token: token, authentication),
             registration: Registration(
-                description: description, dataPathAddress: address, clusterAddress: "\(address):2377", statuses: [],
-                features: [.networkChanges, .hostShutdown, .groups, .packedEndpoints]),
+                description: description, dataPathAddress: address, clusterAddress: "\(address):2377", statuses: []),
             managers: answer.managers)
     }
 }

@@ -94,7 +94,6 @@ actor SimulatedAgent {
         dispatch = channel
         defer { channel.close() }
         var registration = member.registration
-        registration.level = DispatchLevel.current
         registration.statuses = tasks.statuses
         applyNetworkChanges()
         registration.endpoints = networks.endpointDigests
@@ -116,6 +115,7 @@ actor SimulatedAgent {
                 board.register(number)
                 beats = Task(executorPreference: loop) { await self.beat(session.id, messenger) }
                 take(session.managers)
+                try await messenger.send(.images(ImageReport(isWhole: true, images: [])))
             case .redirect(let endpoints):
                 take(endpoints)
                 throw Redirected()

@@ -10,10 +10,9 @@ import Testing
         serviceName: "web", slot: 1)
 
     private func check<Message: Equatable>(
-        _ message: Message, _ encode: (Int) throws -> [UInt8]?, _ decode: ([UInt8]) throws -> Message
+        _ message: Message, _ encode: () throws -> [UInt8]?, _ decode: ([UInt8]) throws -> Message
     ) throws {
-        #expect(try encode(DispatchLevel.records - 1) == nil)
-        let whole = try #require(try encode(DispatchLevel.records))
+        let whole = try #require(try encode())
         #expect(try decode(whole) == message)
         #expect((try? decode(whole + [0])) == nil)
         #expect(whole.indices.allSatisfy { (try? decode(Array(whole[..<$0]))) == nil })

@@ -15,14 +15,12 @@ import Testing
         return task
     }
 
-    private func node(_ id: String, level: Int) -> Node {
-        var node = Node(
+    private func node(_ id: String) -> Node {
+        Node(
             id: id, createdAt: .zero, spec: NodeSpec(role: .worker),
             description: NodeDescription(
                 hostname: id, platform: .init(architecture: nil, os: nil), resources: Resources(),
                 engine: .init(engineVersion: "1")), status: NodeStatus(state: .down, address: "192.0.2.1"))
-        node.dispatchLevel = level
-        return node
     }
 
     @Test(arguments: [[:], [DiscoveryLabel.enable: "false"]])
@@ -73,11 +71,10 @@ import Testing
 
     @Test func aNodeForwardsOnlyForItsOwnTasksUntilTheyExit() {
         var task = task([DiscoveryLabel.enable: "true"])
-        let own = node("n1", level: DispatchLevel.taskDiscovery)
+        let own = node("n1")
         task.desiredState = .shutdown
         #expect(TaskCaller(task, forwardedBy: own)?.owner == .service("web"))
-        #expect(TaskCaller(task, forwardedBy: node("n2", level: DispatchLevel.taskDiscovery)) == nil)
-        #expect(TaskCaller(task, forwardedBy: node("n1", level: DispatchLevel.taskDiscovery - 1)) == nil)
+        #expect(TaskCaller(task, forwardedBy: node("n2")) == nil)
         task.status.state = .shutdown
         #expect(TaskCaller(task, forwardedBy: own) == nil)
     }

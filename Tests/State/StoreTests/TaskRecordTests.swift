@@ -71,7 +71,7 @@ import Testing
             #expect(tasks == json.snapshot.all(ClusterTask.self) && tasks == copy.snapshot.all(ClusterTask.self))
             #expect(mixed.isSound() && copy.digest == mixed.digest)
             let message = ManagerMessage.assignmentChanges(AssignmentChanges(sequence: 1, updatedTasks: tasks))
-            #expect(try message.bytes(forLevel: DispatchLevel.records).map(ManagerMessage.init(bytes:)) == message)
+            #expect(try message.bytes().map(ManagerMessage.init(bytes:)) == message)
         }
     }
 

@@ -12,23 +12,20 @@ public enum ChannelPurpose: UInt8, Sendable, Hashable, CaseIterable {
     case join = 4
     /// A node that asks for a certificate to follow its own; framed.
     case renew = 5
-    /// A short question or a piece of news: where the managers are, that a node leaves; framed. Only for members that take it:
-    /// workers that have a port, and managers that announce `DispatchFeatures.notices`.
+    /// A short question or a piece of news: where the managers are, that a node leaves; framed. For managers, and for workers that have a
+    /// port.
     case notice = 6
     /// Requests of a manager about containers of the node that connects, because managers cannot connect to workers; HTTP on the
-    /// raw stream, with the node as the server. Opened only when a manager asks for it (`DispatchFeatures.containerCalls`).
+    /// raw stream, with the node as the server. Opened only when a manager asks for it .
     case containers = 7
-    /// Requests of a node for images that others have; HTTP on the raw stream. Only for managers that announce
-    /// `DispatchFeatures.images`, and for workers whose port a manager names.
+    /// Requests of a node for images that others have; HTTP on the raw stream. For managers, and for workers
+    /// whose port a manager names.
     case images = 8
-    /// A node's copy of the catalog, and requests of the discovery API that need a manager; HTTP on the raw stream. Only for managers
-    /// that announce `DispatchFeatures.discovery`.
+    /// A node's copy of the catalog, and requests of the discovery API that need a manager; HTTP on the raw stream.
     case discovery = 9
-    /// The data of a volume, for a node that the leader has told to fetch it; on the raw stream. Only for nodes that announce
-    /// `DispatchFeatures.volumeOrders`.
+    /// The data of a volume, for a node that the leader has told to fetch it; on the raw stream.
     case volumes = 10
-    /// A visitor of the dashboard, whom a node's proxy passes on; HTTP on the raw stream. Only for the route of the dashboard, which
-    /// needs command level 13.
+    /// A visitor of the dashboard, whom a node's proxy passes on; HTTP on the raw stream.
     case dashboard = 11
     /// restic's REST protocol from a worker that may only add backups; HTTP on the raw stream. Only after the leader has sent a
     /// repository with `isThroughLeader`.

@@ -18,7 +18,7 @@ struct ClusterNames: Sendable {
     let nodes: any ImageNodes
     let time: any TimeSource
 
-    /// Nil if no node has made such an image, or the leader does not answer. Earlier versions answer 404.
+    /// Nil if no node has made such an image, or the leader does not answer.
     func find(_ reference: ImageReference) async -> (answer: Answer, source: NodeImageSource)? {
         guard reference.digest == nil else { return nil }
         let answer = try? await withTimeLimit(Self.timeLimit, on: time) { () -> Answer? in

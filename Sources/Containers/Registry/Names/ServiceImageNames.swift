@@ -238,7 +238,6 @@ package struct ServiceImageNames: Sendable {
         }
         choice.isBuiltByStack = spec.labels?[PinnedImage.builtLabel] != nil
         choice.isStagingBuild = spec.labels?[PinnedImage.stagingBuildLabel] != nil
-        // An older leader ignores the parameters and lists all services.
         let services: [Service] = await ask("/services", [("image", name), ("latest", "1")]) ?? []
         let others = services.filter { $0.id != service?.id && image($0).familiarName == name }
         choice.others = others.sorted { $0.updatedAt > $1.updatedAt }.compactMap { image($0).digest }
@@ -249,9 +248,6 @@ package struct ServiceImageNames: Sendable {
         if let lookup: ImageLookup = await ask(ImageLookup.path, query) {
             (choice.named, choice.running) = (lookup.named, lookup.byDigest)
             choice.absent = lookup.absent
-        } else {
-            // The leader is of an earlier version.
-            choice.named = await ask("/cluster/images", [("name", name)]) ?? []
         }
         return choice
     }

@@ -109,17 +109,6 @@ package struct ClusterRepositories: RepositoryIndex {
     // MARK: Writing
 
     func put(_ manifest: ManifestSummary, as tag: String?, in repository: String) async throws {
-        // Nodes of earlier versions could not copy the content.
-        if ([manifest.digest] + manifest.manifests + manifest.blobs.map(\.digest)).contains(where: {
-            ContentDigest($0)?.algorithm == .sha512
-        }),
-            let old = try await snapshot().all(
-                Node.self, where: { $0.status.state != .down && $0.features?.contains(.sha512) != true }
-            ).first
-        {
-            throw RepositoryError(
-                .badRequest, .unsupported, "sha512 digests need a newer clusterd on \(old.description.hostname)")
-        }
         _ = try await change(.put(manifest, repository: repository, tag: tag))
         images.changed()
     }

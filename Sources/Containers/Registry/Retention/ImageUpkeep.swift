@@ -24,7 +24,7 @@ final class ImageUpkeep: Sendable {
     private let clock: any TimeSource
     private let shrinkCache: @Sendable (Int64) async -> Int64
     private let changed: @Sendable () -> Void
-    private let listsAllVersions: @Sendable () async -> Bool?
+    private let hasLeader: @Sendable () async -> Bool
     private let state = Mutex(State())
     private let signal = Signal()
     private let log = Logger("images.upkeep")
@@ -32,17 +32,17 @@ final class ImageUpkeep: Sendable {
     /// - Parameters:
     ///   - shrinkCache: removes about so many bytes of build cache, and returns the bytes that it has freed.
     ///   - changed: called when the managers need a new report.
-    ///   - listsAllVersions: whether the leader lists the images of all kept versions; nil while there is no leader.
+    ///   - hasLeader: whether a leader has this node registered.
     init(
         engine: NodeEngine, clock: any TimeSource,
         shrinkCache: @escaping @Sendable (Int64) async -> Int64, changed: @escaping @Sendable () -> Void,
-        listsAllVersions: @escaping @Sendable () async -> Bool?
+        hasLeader: @escaping @Sendable () async -> Bool
     ) {
         self.engine = engine
         self.clock = clock
         self.shrinkCache = shrinkCache
         self.changed = changed
-        self.listsAllVersions = listsAllVersions
+        self.hasLeader = hasLeader
     }
 
     /// Takes a new list from the leader.
@@ -71,7 +71,7 @@ final class ImageUpkeep: Sendable {
         await ControlLoop(to: "remove old images", on: clock, wokenBy: signal).run {
             if clock.monotonic >= nextCopy {
                 nextCopy = clock.monotonic + Limits.interval
-                if await listsAllVersions() != nil, let kept = state.withLock({ $0.kept }) { copy(kept) }
+                if await hasLeader(), let kept = state.withLock({ $0.kept }) { copy(kept) }
             }
             await tidy()
             return nextCopy - clock.monotonic
@@ -83,7 +83,7 @@ final class ImageUpkeep: Sendable {
         var spare: [Image] = []
         if let kept = state.withLock({ $0.kept }) {
             // Removals come first, because they also work on a full disk.
-            if await listsAllVersions() == true { spare = await removeOldImages() }
+            if await hasLeader() { spare = await removeOldImages() }
             do { try await store(kept) } catch {
                 log.warning("cannot note which images services use", ["error": "\(error)"])
             }

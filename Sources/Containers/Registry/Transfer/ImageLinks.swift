@@ -17,8 +17,8 @@ final class ImageLinks: ImageNodes {
     /// How other nodes are reached, and the leader is found.
     struct Route: Sendable {
         let dial: @Sendable (ManagerEndpoint) async throws -> any ByteStream
-        /// The leader that has registered this node, and its features; nil while there is none.
-        let find: @Sendable () async -> (endpoint: ManagerEndpoint, features: DispatchFeatures)?
+        /// The leader that has registered this node; nil while there is none.
+        let find: @Sendable () async -> ManagerEndpoint?
     }
 
     private struct State {
@@ -40,17 +40,13 @@ final class ImageLinks: ImageNodes {
 
     var isConnected: Bool { state.withLock { $0.route != nil } }
 
-    /// Whether the leader has a feature; nil while no leader is known.
-    func leaderHas(_ feature: DispatchFeatures) async -> Bool? {
-        guard let route = state.withLock({ $0.route }) else { return false }
-        guard let leader = await route.find() else { return nil }
-        return leader.features.contains(feature)
-    }
+    /// Whether a leader has this node registered.
+    func hasLeader() async -> Bool { await state.withLock { $0.route }?.find() != nil }
 
     /// See `ImageNodes`.
     func askLeader(_ request: HTTPRequest) async throws -> HTTPResponse {
         let noLeader = HTTPError(.serviceUnavailable, "this node is not connected to the cluster's leader")
-        guard let route = state.withLock({ $0.route }), let endpoint = await route.find()?.endpoint else {
+        guard let route = state.withLock({ $0.route }), let endpoint = await route.find() else {
             throw noLeader
         }
         let leader = state.withLock { state in
@@ -63,7 +59,7 @@ final class ImageLinks: ImageNodes {
         return try await withLimit(orThrow: noLeader) {
             try await leader.send(request)
         } until: { [time = loop.time] in
-            repeat { try await time.pause(for: Limits.leaderWatch) } while await route.find()?.endpoint == endpoint
+            repeat { try await time.pause(for: Limits.leaderWatch) } while await route.find() == endpoint
         }
     }
 

@@ -35,14 +35,12 @@ public actor ResolverClient {
     private let log = Logger("resolver-client")
     private lazy var names = Coalescer<NameState>(loop: loop) { [weak self] names in
         guard let self else { return }
-        _ = try await self.request(.setNames(names, session: self.session))
+        _ = try await self.request(.setPackedNames(PackedNames(names), session: self.session))
     }
     private lazy var containerNames = Coalescer<NameState>(loop: loop) { [weak self] names in
         guard let self else { return }
         _ = try await self.request(.setContainerNames(PackedNames(names), session: self.session))
     }
-    /// A resolver of a former version is replaced once there is something that it cannot do.
-    private var neededMinor: UInt16 = 0
     /// Tells this client's names from those of one before.
     private var session = Identifier.random()
     private var launch: Launch?
@@ -57,7 +55,8 @@ public actor ResolverClient {
     private var address: SocketAddress { .unix("\(runDirectory)/\(ResolverProcess.socketName)") }
 
     /// Adopts the resolver that runs, or starts one: in a session of its own, so that it outlives this process. One that speaks
-    /// another major version of the protocol is replaced by a new one, which takes over its sandboxes on the same ports.
+    /// another major or a lower minor version of the protocol is replaced by a new one,
+    /// which takes over its sandboxes on the same ports.
     public func ensureRunning(_ launch: Launch) async throws {
         self.launch = launch
         try await ensureRunning()
@@ -69,7 +68,7 @@ public actor ResolverClient {
         while !Task.isCancelled {
             do {
                 try await ensureRunning()
-                let (stream, _, _) = try await connect()
+                let (stream, _) = try await connect()
                 defer { stream.close() }
                 let beginning = loop.time.monotonic
                 _ = try await stream.read(upTo: 1)
@@ -93,14 +92,7 @@ public actor ResolverClient {
 
     /// The same for the names of containers that are no tasks. Their revisions are their own.
     public func setContainerNames(_ names: NameState) async throws {
-        try await serveContainers()
         try await containerNames.submit(names)
-    }
-
-    private func serveContainers() async throws {
-        guard neededMinor < ResolverProtocol.minorForContainers else { return }
-        neededMinor = ResolverProtocol.minorForContainers
-        if launch != nil { try await ensureRunning() }
     }
 
     /// Has the next names count whatever their revision.
@@ -108,7 +100,6 @@ public actor ResolverClient {
 
     /// Serves a sandbox, or puts one that is served on other networks; where it answers in the sandbox.
     public func addSandbox(_ registration: SandboxRegistration) async throws -> ResolverPorts {
-        if registration.containerID != nil || registration.nameServers != nil { try await serveContainers() }
         guard case .ports(let ports) = try await request(.addSandbox(registration)) else { throw unexpected() }
         return ports
     }
@@ -146,7 +137,7 @@ public actor ResolverClient {
         let group = launch?.cgroup
         launch = nil
         do {
-            let (stream, reader, _) = try await connect()
+            let (stream, reader) = try await connect()
             var frames = reader
             let timer = loop.schedule(after: ResolverClient.requestTimeout) { stream.close() }
             defer {
@@ -180,14 +171,14 @@ public actor ResolverClient {
     private func exchange(_ request: ResolverRequest) async throws -> ResolverReply {
         await turns.enter()
         defer { turns.leave() }
-        let (stream, reader, peer) = try await connect()
+        let (stream, reader) = try await connect()
         var frames = reader
         let timer = loop.schedule(after: ResolverClient.requestTimeout) { stream.close() }
         defer {
             timer.cancel()
             stream.close()
         }
-        try await stream.write(try ResolverProtocol.frame(request.fit(for: peer)))
+        try await stream.write(try ResolverProtocol.frame(request))
         guard let json = try await frames.next() else {
             throw ResolverError(.notRunning, "it exited before it responded")
         }
@@ -197,13 +188,13 @@ public actor ResolverClient {
     }
 
     /// A connection to a resolver that speaks our protocol.
-    private func connect() async throws -> (SocketStream, ResolverProtocol.FrameReader, ResolverProtocol.Peer) {
+    private func connect() async throws -> (SocketStream, ResolverProtocol.FrameReader) {
         let (stream, reader, peer) = try await greet()
         guard peer.major == ResolverProtocol.major else {
             stream.close()
             throw ResolverError(.protocolViolation, "the resolver speaks version \(peer.major)")
         }
-        return (stream, reader, peer)
+        return (stream, reader)
     }
 
     private func greet() async throws -> (SocketStream, ResolverProtocol.FrameReader, ResolverProtocol.Peer) {
@@ -270,7 +261,7 @@ public actor ResolverClient {
     }
 
     private func isFit(_ peer: ResolverProtocol.Peer) -> Bool {
-        peer.major == ResolverProtocol.major && peer.minor >= neededMinor
+        peer.major == ResolverProtocol.major && peer.minor >= ResolverProtocol.minor
     }
 
     private var logPath: String { "\(runDirectory)/resolver.log" }

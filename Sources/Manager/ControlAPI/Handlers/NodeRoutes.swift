@@ -96,7 +96,7 @@ struct NodeRoutes: Sendable {
             if spec.role != node.spec.role {
                 try view.check(.admin, node)
                 switch spec.role {
-                case .manager: try NodeRoleChange.check(promotionOf: node, level: ProtocolVersion.oldestAccepted)
+                case .manager: try NodeRoleChange.check(promotionOf: node, in: transaction.snapshot)
                 case .worker:
                     let others = transaction.snapshot.all(Node.self).filter {
                         $0.spec.role == .manager && $0.id != node.id

@@ -54,9 +54,6 @@ package final class ImageBroker: Sendable {
         changes.wake()
     }
 
-    /// Notes that a connected node's version reports no images.
-    func expectNoReport(from nodeID: String) { state.withLock { $0.awaited.settle(nodeID) } }
-
     /// The IDs of the nodes that are not down and have yet to report their images.
     func awaitedNodes(in snapshot: Snapshot) -> [String] { state.withLock { $0.awaited.nodeIDs(in: snapshot) } }
 

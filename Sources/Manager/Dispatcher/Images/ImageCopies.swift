@@ -70,10 +70,9 @@ struct ImageCopies {
     ///
     /// - Parameters:
     ///   - nodes: those that can fetch images now.
-    ///   - keepers: those of them that can keep content for the cluster's registry.
     ///   - overdue: copies that were asked for long ago. They are still asked for, but do not count.
     func plan(
-        _ directory: ImageDirectory, on nodes: [String], keepers: [String] = [], overdue: Set<Copy> = []
+        _ directory: ImageDirectory, on nodes: [String], overdue: Set<Copy> = []
     ) -> [String: [ServiceImage]] {
         var plan: [String: Set<ServiceImage>] = [:]
         for node in nodes { plan[node] = [] }
@@ -100,7 +99,7 @@ struct ImageCopies {
             let holders = directory.holders(of: image.digest).filter {
                 plan[$0] != nil && directory.keeps($0, image.digest)
             }
-            for node in holders.union(Self.more(beside: holders, of: keepers, for: image.digest, overdue: overdue)) {
+            for node in holders.union(Self.more(beside: holders, of: nodes, for: image.digest, overdue: overdue)) {
                 plan[node]?.insert(kept)
             }
         }

@@ -19,11 +19,6 @@ package final class LogBroker: Sendable {
 
     func remove(_ id: String) { _ = subscriptions.withLock { $0.removeValue(forKey: id) } }
 
-    /// Lines of an agent that was not asked for them are dropped.
-    func deliver(_ entries: [LogEntry], to id: String, from nodeID: String) {
-        reading(of: id, nodeID)?.deliver(LogReading.Piece(entries: entries, subscription: id, size: nil))
-    }
-
     /// The same for an agent that sends no more than was taken.
     func deliver(_ batch: LogBatch, from nodeID: String) {
         let id = batch.subscription

@@ -7,12 +7,9 @@ import Synchronization
 /// One reader's log: asks the agents for the lines of its tasks. While it follows, it asks for those of later tasks too, and
 /// asks again where an agent was away. What cannot be had is said in the log itself, on stderr, where the reader looks.
 ///
-/// Agents send as fast as the reader takes the lines. Agents of earlier versions send everything at once; with them, a reader who is
-/// slower than `Limits.entries` lines is cut off.
+/// Agents send as fast as the reader takes the lines.
 package final class LogReading: Sendable {
     package enum Limits {
-        /// Lines of agents of earlier versions that wait for one reader; one who is slower is cut off, and told so.
-        static let entries = 100_000
         /// Between two looks at which tasks there are.
         static let pause: Duration = .milliseconds(50)
         /// When agents that were away are looked for again.
@@ -23,7 +20,7 @@ package final class LogReading: Sendable {
     struct Piece: Sendable {
         var entries: [LogEntry]
         let subscription: String?
-        /// Bytes that count against the subscription's window; nil if it has none.
+        /// Bytes that count against the subscription's window; nil for the manager's own notes.
         let size: Int?
     }
 
@@ -53,8 +50,6 @@ package final class LogReading: Sendable {
     private struct State {
         /// Until its only reader has it.
         var stream: LogLines.Stream?
-        /// Lines of agents without a window that the reader has not taken.
-        var waiting = 0
         var parts: [String: Part] = [:]
         /// Tasks of which no more is to come.
         var ended: Set<String> = []
@@ -111,7 +106,6 @@ package final class LogReading: Sendable {
     private let now: @Sendable () -> Timestamp
     private let mayGoOn: @Sendable (Snapshot) -> Bool
     private let continuation: LogLines.Stream.Continuation
-    private let limit: Int
     private let signal = Signal()
     /// Wakes who tells agents to send more.
     private let taken = Signal()
@@ -119,7 +113,7 @@ package final class LogReading: Sendable {
 
     package init(
         of subject: LogSubject, _ options: LogOptions, store: Store, broker: LogBroker,
-        now: @escaping @Sendable () -> Timestamp, limit: Int = Limits.entries,
+        now: @escaping @Sendable () -> Timestamp,
         mayGoOn: @escaping @Sendable (Snapshot) -> Bool = { _ in true }
     ) {
         self.subject = subject
@@ -128,7 +122,6 @@ package final class LogReading: Sendable {
         self.broker = broker
         self.now = now
         self.mayGoOn = mayGoOn
-        self.limit = limit
         let (stream, continuation) = LogLines.Stream.makeStream()
         self.continuation = continuation
         state = Mutex(State(stream: stream))
@@ -177,18 +170,12 @@ package final class LogReading: Sendable {
 
     func deliver(_ whole: Piece) {
         var piece = whole
-        let isTooMuch = state.withLock { state in
+        state.withLock { state in
             if let id = piece.subscription { piece.entries = state.note(whole.entries, from: id) }
-            if piece.size == nil {
-                if state.waiting + piece.entries.count > limit { return true }
-                state.waiting += piece.entries.count
-            }
             // Within the lock, because the agents deliver side by side.
             let due = whole.entries.isEmpty ? state.order.close(piece.subscription ?? "") : state.order.add(piece)
             for piece in due { continuation.yield(piece) }
-            return false
         }
-        if isTooMuch { continuation.finish(throwing: LogError.readerTooSlow) }
     }
 
     /// The order of lines does not wait for this subscription any more.
@@ -201,7 +188,6 @@ package final class LogReading: Sendable {
     /// The reader has it: its agent may send as much again.
     private func take(_ piece: Piece) {
         let isMuch = state.withLock { state in
-            if piece.size == nil { state.waiting -= piece.entries.count }
             guard let id = piece.subscription, let size = piece.size else { return false }
             state.parts[id]?.taken += size
             return (state.parts[id]?.taken ?? 0) >= Self.share
@@ -315,16 +301,14 @@ package final class LogReading: Sendable {
             requests.append(([id], rest))
         }
         if !fresh.isEmpty { requests.append((fresh, options)) }
-        let isSorted =
-            sorts && store.snapshot.get(Node.self, nodeID)?.reaches(dispatchLevel: DispatchLevel.keptLogs) == true
         for (ids, options) in requests {
             let id = Identifier.random()
             var subscription = LogSubscription(id: id, taskIDs: ids, options: options, window: DispatchLimits.logWindow)
-            if isSorted { subscription.isSorted = true }
+            if sorts { subscription.isSorted = true }
             state.withLock { state in
                 state.parts[id] = Part(nodeID: nodeID, taskIDs: ids, repeated: last.filter { ids.contains($0.key) })
                 state.missed.subtract(ids)
-                if isSorted { state.order.open(id) }
+                if sorts { state.order.open(id) }
             }
             broker.add(id, from: nodeID, to: self)
             do {
@@ -357,7 +341,6 @@ package final class LogReading: Sendable {
             LogEntry(timestamp: now(), stream: .stderr, taskID: taskID, nodeID: nodeID, bytes: Array("\(text)\n".utf8))
         }
         guard !entries.isEmpty else { return }
-        state.withLock { $0.waiting += entries.count }
         continuation.yield(Piece(entries: entries, subscription: nil, size: nil))
     }
 

@@ -1,6 +1,7 @@
 import DockerAPI
 package import HTTP
 public import Model
+package import Store
 
 extension Node {
     /// Makes `wanted` the node's wished role. Who was a manager until it left the group comes back as another member of it.
@@ -38,12 +39,12 @@ extension Node {
 
 /// Reasons against a change of a node's role, in Docker's words where it has them.
 package enum NodeRoleChange {
-    /// - Parameter level: the lowest `CommandLevel` of the managers.
-    package static func check(promotionOf node: Node, level: Int) throws(HTTPError) {
-        guard node.description.protocolVersion ?? 1 >= level else {
-            throw refusal(
-                "node \(node.id) runs a version of clusterd that is too old to be a manager of this cluster. Upgrade it first"
-            )
+    /// Refuses to promote a node whose version could not read the managers' state.
+    package static func check(promotionOf node: Node, in snapshot: Snapshot) throws(HTTPError) {
+        if let reason = snapshot.refusal(
+            ofNewMember: "node \(node.description.hostname)", version: node.description.protocolVersion)
+        {
+            throw refusal(reason)
         }
     }
 

@@ -56,8 +56,7 @@ final class FloatingPlacement: Sendable {
             let address = settings.floatingAddress.flatMap { AddressRange($0) }
             guard address != nil || handover.isInUse else { return nil }
             let able = plan.nodeIDs.sorted().compactMap { id -> FloatingHandover.Candidate? in
-                guard let node = snapshot.get(Node.self, id), node.reaches(dispatchLevel: DispatchLevel.floatingAddress)
-                else { return nil }
+                guard let node = snapshot.get(Node.self, id) else { return nil }
                 let report = proxies.report(of: id)
                 return .init(
                     nodeID: id, isAvailable: !node.isDrained && !node.status.isStopped, isServing: report?.isRunning,

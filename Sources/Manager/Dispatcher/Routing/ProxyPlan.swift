@@ -25,7 +25,7 @@ package struct ProxyPlan: Sendable {
     private var middlewares = SharedMiddlewares()
     private var logins = RouteLogins()
 
-    /// - Parameter routed: the services with labels of routes; none while a manager of an earlier version is left.
+    /// - Parameter routed: the services with labels of routes.
     init(_ snapshot: Snapshot, services routed: [Service], endpoints: NetworkEndpoints, after former: ProxyPlan?) {
         let stopping = snapshot.leavingRoutedTasks.filter { task in
             task.nodeID.flatMap { snapshot.read(Node.self, $0) { $0.status.state != .down } } == true

@@ -14,8 +14,6 @@ struct ProxySession {
 
     /// Whether the node came with a proxy, which has to be told if it is no longer wanted.
     let cameWithProxy: Bool
-    /// See `DispatchLevel.routeLogins`.
-    var servesLogins = true
     var told: ProxyTable?
     var report: ProxyReport?
 }
@@ -70,10 +68,7 @@ package final class ProxySessions: Sendable {
     // MARK: For the dispatcher
 
     func connect(_ nodeID: String, _ registration: Registration) {
-        guard registration.features?.contains(.routes) == true else { return }
-        let session = ProxySession(
-            cameWithProxy: registration.runsProxy == true,
-            servesLogins: registration.level ?? 0 >= DispatchLevel.routeLogins)
+        let session = ProxySession(cameWithProxy: registration.runsProxy == true)
         state.withLock { $0.sessions[nodeID] = session }
     }
 
@@ -103,9 +98,8 @@ package final class ProxySessions: Sendable {
             }
             guard session.told?.revision != plan.table.revision else { return [] }
             state.sessions[nodeID]?.told = plan.table
-            return plan.changes(since: session.told?.routes.isEmpty == false ? session.told : nil).map {
-                .proxy(session.servesLogins ? $0 : $0.forLevelZero)
-            }
+            return plan.changes(since: session.told?.routes.isEmpty == false ? session.told : nil).map(
+                ManagerMessage.proxy)
         }
     }
 

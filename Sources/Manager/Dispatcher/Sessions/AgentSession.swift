@@ -8,8 +8,6 @@ final class AgentSession: Sendable {
     let nodeID: String
     /// The number of its registration. A later session of the node replaces an earlier one.
     let arrival: UInt64
-    /// The agent's `DispatchLevel`.
-    let level: Int
     let connection: any DispatchConnection
     /// Wakes its delivery.
     let signal = Signal()
@@ -17,10 +15,9 @@ final class AgentSession: Sendable {
     /// Whether the agent has requested identity tokens.
     let usesIdentities = Mutex(false)
 
-    init(nodeID: String, arrival: UInt64, level: Int = 0, connection: any DispatchConnection) {
+    init(nodeID: String, arrival: UInt64, connection: any DispatchConnection) {
         self.nodeID = nodeID
         self.arrival = arrival
-        self.level = level
         self.connection = connection
     }
 }

@@ -13,9 +13,8 @@ struct AssignmentDelivery {
         case send([ManagerMessage])
     }
 
-    let features: DispatchFeatures
-    /// The agent's `DispatchLevel`.
-    let level: Int
+    /// The abilities of the agent's host.
+    private let abilities: [HostAbility]
     /// The edition of the `SitePlan` that the agent was told.
     private var toldSites: UInt64?
     /// The managers at which the agent was told to stand by.
@@ -36,21 +35,20 @@ struct AssignmentDelivery {
     /// Revision of the network state that the agent applied last.
     private var applied: UInt64 = 0
 
-    /// - Parameter features: what the agent takes.
-    init(features: DispatchFeatures, level: Int = 0, held: [String: EndpointDigests] = [:]) {
-        (self.features, self.level, heldEndpoints) = (features, level, held)
+    init(abilities: [HostAbility], held: [String: EndpointDigests] = [:]) {
+        (self.abilities, heldEndpoints) = (abilities, held)
     }
 
     /// The map of the sites, if the agent lacks it. It counts as sent, and has to arrive before the networks of the same plan.
     mutating func sites(in plan: AssignmentPlan) -> [ManagerMessage] {
-        guard level >= DispatchLevel.sites, toldSites != plan.sites.edition else { return [] }
+        guard toldSites != plan.sites.edition else { return [] }
         toldSites = plan.sites.edition
         return [.sites(plan.sites.map)]
     }
 
     /// The order to stand by at the managers of a large cluster, if the agent lacks it. It counts as sent.
     mutating func standby(at managers: [ManagerEndpoint], nodeCount: Int) -> ManagerMessage? {
-        guard level >= DispatchLevel.standbyChannels, nodeCount > DispatchLimits.nodesWithoutStandby,
+        guard nodeCount > DispatchLimits.nodesWithoutStandby,
             toldStandby != managers
         else { return nil }
         toldStandby = managers
@@ -62,23 +60,12 @@ struct AssignmentDelivery {
         _ plan: AssignmentPlan, for nodeID: String, holding held: Set<String> = [], at now: Duration
     ) -> Step {
         var assignment = plan.assignment(of: nodeID, holding: held, after: self.told)
-        // They would be open to everybody.
-        if !features.contains(.localPorts) { assignment.networks.publishedPorts.removeAll { $0.isLocal == true } }
-        if level < DispatchLevel.portAddresses { assignment.networks.publishedPorts.removeAll { $0.addresses != nil } }
-        // Their packets would not be encrypted.
-        if !features.contains(.encryption) {
-            assignment.networks.parts.removeAll { $0.entry.content.network.isEncrypted }
-        }
         // Their containers would have IPv4 only.
-        if !features.contains(.ipv6) {
+        if !abilities.contains(.ipv6) {
             assignment.networks.parts.removeAll { $0.entry.content.network.ipv6Subnet != nil }
         }
-        // Every task could connect to the others there.
-        if !features.contains(.routes) {
-            assignment.networks.parts.removeAll { $0.entry.content.network.isForProxy == true }
-        }
         // It would let everybody through to the services that have a policy.
-        if !features.contains(.policies), let policies = assignment.networks.policies.take() {
+        if !abilities.contains(.bridgeFiltering), let policies = assignment.networks.policies.take() {
             assignment.networks.publishedPorts.removeAll { policies[$0.serviceID].incoming?.isEnforced == true }
         }
         defer { considered = plan.revision }
@@ -107,12 +94,7 @@ struct AssignmentDelivery {
                 pauseEnd = nextNetworks
                 return .wait(nextNetworks - now)
             }
-            if features.contains(.networkChanges) {
-                changes.networkChanges = assignment.networks.changes(
-                    since: told.networks, packs: features.contains(.packedEndpoints))
-            } else {
-                changes.networkState = assignment.networks.state
-            }
+            changes.networkChanges = assignment.networks.changes(since: told.networks)
             noteNetworks(of: assignment, at: now)
         }
         self.told = assignment
@@ -128,10 +110,8 @@ struct AssignmentDelivery {
     /// The agent says that its node holds the network state of this revision.
     mutating func acknowledge(_ revision: UInt64) { applied = max(applied, revision) }
 
-    /// Whether the node's network is as the state of this revision wants it, as far as anybody can know: earlier versions do not
-    /// say so.
+    /// Whether the node's network is as the state of this revision wants it.
     func hasApplied(_ revision: UInt64) -> Bool {
-        guard features.contains(.networkChanges) else { return true }
         let sent = told?.networks.revision ?? 0
         return applied >= revision || considered >= revision && sent < revision
     }
@@ -152,9 +132,7 @@ struct AssignmentDelivery {
     // MARK: Messages of a bounded size
 
     private mutating func first(_ assignment: AssignmentPlan.Assignment, _ sizes: TaskSizes) -> [ManagerMessage] {
-        // An agent of an earlier version would stop the tasks that are not in the first message.
-        let tasks = spelled(assignment.tasks)
-        let parts = features.contains(.networkChanges) ? Self.parts(of: tasks, sizes) : [tasks]
+        let parts = Self.parts(of: assignment.tasks, sizes)
         sequence += 1
         let (state, kept) = assignment.networks.state(without: heldEndpoints)
         heldEndpoints = [:]
@@ -165,14 +143,8 @@ struct AssignmentDelivery {
         return [.assignments(set)] + later(parts.dropFirst())
     }
 
-    /// The tasks as the agent's version understands them.
-    private func spelled(_ tasks: [ClusterTask]) -> [ClusterTask] {
-        // Versions that announce one of these know digests.
-        features.isDisjoint(with: [.images, .attachments]) ? tasks.map(\.withoutImageDigest) : tasks
-    }
-
     private mutating func inParts(_ changes: AssignmentChanges, _ sizes: TaskSizes) -> [ManagerMessage] {
-        let parts = Self.parts(of: spelled(changes.updatedTasks), sizes)
+        let parts = Self.parts(of: changes.updatedTasks, sizes)
         var first = changes
         first.updatedTasks = parts.first ?? []
         sequence += 1
@@ -207,17 +179,7 @@ struct AssignmentDelivery {
 
 extension AssignmentChanges {
     fileprivate var isEmpty: Bool {
-        updatedTasks.isEmpty && removedTasks.isEmpty && removedFiles == nil && networkState == nil
+        updatedTasks.isEmpty && removedTasks.isEmpty && removedFiles == nil
             && networkChanges == nil
-    }
-}
-
-extension ClusterTask {
-    /// As agents take it that know images by tags and IDs only.
-    fileprivate var withoutImageDigest: ClusterTask {
-        guard let container = spec.containerSpec, container.image.utf8.contains(UInt8(ascii: "@")) else { return self }
-        var task = self
-        task.spec.containerSpec?.image = PinnedImage(container.image).withoutManifest
-        return task
     }
 }

@@ -43,11 +43,9 @@ final class AssignmentPlan: Sendable {
     /// Running tasks that are to stop and that others may still send traffic to.
     let leaving: Set<String>
 
-    /// - Parameters:
-    ///   - former: the plan of an earlier snapshot, of which this one shares what did not change. There may be ten thousand nodes,
-    ///     and most changes are of a few tasks.
-    ///   - plansRoutes: whether all managers know `CommandLevel.routes`.
-    init(_ snapshot: Snapshot, after former: AssignmentPlan? = nil, plansRoutes: Bool = true) {
+    /// - Parameter former: the plan of an earlier snapshot, of which this one shares what did not change. There may be ten thousand nodes,
+    ///   and most changes are of a few tasks.
+    init(_ snapshot: Snapshot, after former: AssignmentPlan? = nil) {
         self.snapshot = snapshot
         taskSizes = former?.taskSizes ?? TaskSizes()
         endpoints = NetworkEndpoints(snapshot, after: former?.endpoints)
@@ -57,7 +55,7 @@ final class AssignmentPlan: Sendable {
         leaving = endpoints.leaving(in: snapshot)
         networks = SharedNetworks(snapshot, endpoints: endpoints, services: services, after: former?.networks)
         proxies = ProxyPlan(
-            snapshot, services: plansRoutes ? services.routedIDs.compactMap { snapshot.get(Service.self, $0) } : [],
+            snapshot, services: services.routedIDs.compactMap { snapshot.get(Service.self, $0) },
             endpoints: endpoints, after: former?.proxies)
         sites = SitePlan(snapshot, after: former?.sites)
         policyPlan = PolicyPlan(snapshot, after: former?.policyPlan)

@@ -13,8 +13,7 @@ extension Dispatcher {
     func assign() async {
         await ControlLoop(to: "assign tasks", on: clock, wokenBy: signal, rest: Limits.assignmentRest).run {
             let former = plan
-            let current = AssignmentPlan(
-                store.snapshot, after: former, plansRoutes: proposer.reaches(level: CommandLevel.routes))
+            let current = AssignmentPlan(store.snapshot, after: former)
             plan = current
             proxies.follow(current.proxies, asOf: current.revision)
             if current.sites.edition != former?.sites.edition { images.follow(current.sites.map) }
@@ -83,7 +82,7 @@ extension Dispatcher {
     func deliver(to session: AgentSession) async {
         for await _ in session.signal.wakes {
             do {
-                if plan != nil, deliveries[session.id]?.features.contains(.volumeOrders) == true,
+                if plan != nil, deliveries[session.id] != nil,
                     try await !volumes.sendOrders(to: session)
                 {
                     resume(session, after: VolumeSessions.interval)
@@ -111,7 +110,7 @@ extension Dispatcher {
                 if drain.isSpreading { lookAtLeavingTasks() }
             } catch ChannelError.frameTooLong(let length) {
                 return log.error(
-                    "a node's tasks do not fit in one message: upgrade clusterd there, or move some of its tasks",
+                    "a node's assignments do not fit in one message: move some of its tasks",
                     ["node": session.nodeID, "bytes": length])
             } catch {
                 return log.debug("the connection to an agent failed", ["node": session.nodeID, "error": "\(error)"])

@@ -14,10 +14,6 @@ extension Dispatcher {
     /// Writes down the place that a node asks for. The planners give it addresses, and the node hears of it as of any task.
     func attach(_ request: AttachmentRequest, from session: AgentSession) async throws {
         do {
-            let hasWishes = request.spec.attachment?.addresses?.isEmpty == false
-            guard await members.commandLevel() >= (hasWishes ? CommandLevel.workloads : CommandLevel.attachments) else {
-                throw Refusal(.unsupported, "not all managers support this yet. Upgrade clusterd on all of them first")
-            }
             try await store.update(through: proposer, at: clock.wall) { transaction in
                 guard transaction.get(ClusterTask.self, request.taskID) == nil else { return }
                 try transaction.put(try Self.task(request, nodeID: session.nodeID, transaction))
@@ -45,24 +41,18 @@ extension Dispatcher {
                     "Could not attach to network \(network.networkName): rpc error: code = PermissionDenied desc = "
                         + "network \(network.networkName) not manually attachable")
             }
-            // An agent that cannot encrypt is told of no such network.
-            let features = transaction.snapshot.get(Node.self, nodeID)?.features ?? []
-            if network.isEncrypted, !features.contains(.encryption) {
-                throw Refusal(
-                    .unsupported, "the network \(network.networkName) is encrypted. Upgrade clusterd on this node first"
-                )
-            }
-            if !features.contains(.policies),
+            let abilities = transaction.snapshot.get(Node.self, nodeID)?.abilities ?? []
+            if !abilities.contains(.bridgeFiltering),
                 PolicyScope(limiting: transaction.snapshot)?.contains(network: network.id) == true
             {
                 throw Refusal(
                     .unsupported, "the network \(network.networkName) has policies, which this node cannot enforce")
             }
-            if network.enableIPv6, !features.contains(.ipv6) {
+            if network.enableIPv6, !abilities.contains(.ipv6) {
                 throw Refusal(
                     .unsupported,
                     "Could not attach to network \(network.networkName): it has IPv6, which this node cannot give to containers. "
-                        + "Its kernel has IPv6 disabled, or clusterd has to be upgraded there")
+                        + "Its kernel has IPv6 disabled")
             }
             if !networks.contains(where: { $0.target == network.id }) {
                 networks.append(NetworkAttachmentConfig(target: network.id, aliases: config.aliases))

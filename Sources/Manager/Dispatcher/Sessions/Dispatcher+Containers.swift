@@ -5,19 +5,7 @@ import Platform
 /// Requests about the containers of nodes.
 extension Dispatcher {
     /// Whether a node can be asked about its containers now; false while it is not connected to this manager.
-    ///
-    /// - Parameter name: what users call the node.
-    /// - Throws: `HTTPError` 501 for a node whose version cannot.
-    package func takesContainerCalls(_ nodeID: String, name: String) throws -> Bool {
-        guard let session = sessions[nodeID], let delivery = deliveries[session.id] else { return false }
-        guard delivery.features.contains(.containerCalls) else {
-            throw HTTPError(
-                .notImplemented,
-                "node \(name) runs an earlier version of clusterd, which other nodes cannot query for its containers. "
-                    + "Upgrade clusterd on \(name), or run the command there")
-        }
-        return true
-    }
+    package func isConnected(_ nodeID: String) -> Bool { sessions[nodeID] != nil }
 
     /// Has a node open a connection for requests about its containers: a manager cannot connect to a worker.
     ///

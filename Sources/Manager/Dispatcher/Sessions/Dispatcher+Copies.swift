@@ -32,9 +32,7 @@ extension Dispatcher {
     ///
     /// Only the answer to a challenge that was sent after the registration proves that. Earlier messages may have been on their way.
     func isHeldByAnother(_ nodeID: String, than registration: Registration) async throws -> Bool {
-        guard let holder = sessions[nodeID], holder.id != registration.formerSession,
-            holder.level >= DispatchLevel.copies
-        else { return false }
+        guard let holder = sessions[nodeID], holder.id != registration.formerSession else { return false }
         let (number, since) = holder.challenges.withLock { $0.add(at: clock.monotonic) }
         // A write to a host that is gone may wait. The connection of a host that has rebooted is reset.
         Task { try? await holder.connection.send(.challenge(number)) }
@@ -49,7 +47,6 @@ extension Dispatcher {
     func refuseCopy(of nodeID: String, _ registration: Registration, on connection: any DispatchConnection) async throws
     {
         log.warning("a second machine registers as a node", ["node": nodeID, "at": registration.dataPathAddress])
-        guard registration.level ?? 0 >= DispatchLevel.copies else { return }
         try await connection.send(.copy(of: store.snapshot.get(Node.self, nodeID)?.status.address ?? ""))
     }
 

@@ -15,7 +15,7 @@ extension Dispatcher {
         static let reportWait: Duration = .seconds(2)
     }
 
-    /// Whether all nodes that are up have said which images they have. Agents of earlier versions say nothing of them.
+    /// Whether all nodes that are up have said which images they have.
     package nonisolated var hasHeardOfAllImages: Bool { images.awaitedNodes(in: store.snapshot).isEmpty }
 
     /// Waits briefly until the nodes have reported their images, so that an older image does not win because its node was quicker.
@@ -29,13 +29,6 @@ extension Dispatcher {
             if images.awaitedNodes(in: store.snapshot).allSatisfy({ silent.contains($0) }) { return }
             try? await clock.pause(for: ImageLimits.poll)
         }
-    }
-
-    /// Whether a node is not down and takes these messages. One without a session may turn out to take them.
-    private func mayTake(_ features: DispatchFeatures, _ node: Node) -> Bool {
-        guard node.status.state != .down else { return false }
-        guard let session = sessions[node.id], let delivery = deliveries[session.id] else { return true }
-        return delivery.features.contains(features)
     }
 
     /// Tells each agent which images its node is to keep, or to fetch because too few have them.
@@ -54,8 +47,7 @@ extension Dispatcher {
                 of: snapshot.all(Service.self), versions: snapshot.all(ServiceVersion.self),
                 releases: snapshot.all(StackRelease.self), pushed: snapshot.all(RepositoryManifest.self))
             let plan = copies.plan(
-                directory, on: members.map(\.nodeID), keepers: members.filter(isKeeper).map(\.nodeID),
-                overdue: requests.overdue(at: clock.monotonic))
+                directory, on: members.map(\.nodeID), overdue: requests.overdue(at: clock.monotonic))
             requests.note(plan, directory, at: clock.monotonic)
             for session in members { await send(plan[session.nodeID] ?? [], to: session) }
             return ImageLimits.interval
@@ -69,7 +61,6 @@ extension Dispatcher {
     }
 
     private nonisolated func storeNewestBuilds() async throws {
-        guard proposer.reaches(level: CommandLevel.imageChecks) else { return }
         let snapshot = store.snapshot
         let stored = snapshot.all(NewestBuild.self)
         let rows = images.directory.newestBuilds(after: stored) { snapshot.get(Node.self, $0)?.description.hostname }
@@ -81,10 +72,6 @@ extension Dispatcher {
             for row in changed { try transaction.put(row) }
         }
         for row in changed { log.info("stored the newest build", ["image": row.id, "node": row.hostname]) }
-    }
-
-    private func isKeeper(_ session: AgentSession) -> Bool {
-        deliveries[session.id]?.features.contains(.registry) == true
     }
 
     private func send(_ kept: [ServiceImage], to session: AgentSession) async {
@@ -106,12 +93,12 @@ extension Dispatcher {
             let holders = images.directory.keepers(of: image.digest)
             if holders.count >= wanted { return true }
             let hasOthers = store.snapshot.contains(Node.self) {
-                !holders.contains($0.id) && mayTake([.images, .registry], $0)
+                !holders.contains($0.id) && $0.status.state != .down
             }
             if !holders.isEmpty, !hasOthers { return true }
             guard clock.monotonic < end else { return false }
             // A list replaces the former one, so only agents that already have their whole list can be asked.
-            let keepers = sessions.values.filter { isKeeper($0) && keptImages[$0.id] != nil }.map(\.nodeID)
+            let keepers = sessions.values.filter { keptImages[$0.id] != nil }.map(\.nodeID)
             for node in ImageCopies.more(beside: holders, of: keepers, for: image.digest) {
                 guard let session = sessions[node], let kept = keptImages[session.id],
                     !kept.contains(where: { $0.isPushed == true && $0.digest == image.digest })

@@ -62,12 +62,12 @@ struct NodeNetworks: Sendable {
         guard publishedPorts == other.publishedPorts, policies == other.policies, parts.count == other.parts.count
         else { return false }
         return zip(parts, other.parts).allSatisfy { new, old in
-            (new.entry === old.entry || new.id == old.id) && difference(from: old, to: new).plain == nil
+            (new.entry === old.entry || new.id == old.id) && difference(from: old, to: new).packed == nil
         }
     }
 
     /// What a node is told that has the other ones.
-    func changes(since other: NodeNetworks, packs: Bool) -> NetworkStateChanges? {
+    func changes(since other: NodeNetworks) -> NetworkStateChanges? {
         let empty = NetworkStateChanges(base: other.revision, revision: revision)
         var changes = empty
         var former = other.parts[...]
@@ -75,7 +75,7 @@ struct NodeNetworks: Sendable {
             while let gone = former.first, gone.id < new.id { changes.removedNetworks.append(former.removeFirst().id) }
             let old = former.first?.id == new.id ? former.popFirst() : nil
             let difference = self.difference(from: old, to: new)
-            if let network = packs ? difference.packed : difference.plain { changes.sharedNetworks.append(network) }
+            if let network = difference.packed { changes.sharedNetworks.append(network) }
         }
         changes.removedNetworks += former.map(\.id)
         if publishedPorts != other.publishedPorts { changes.publishedPorts = publishedPorts }
@@ -98,7 +98,7 @@ struct NodeNetworks: Sendable {
                 new.acquaintances == nil
                 ? shared.hasSamePeers && old.acquaintances == nil
                 : old.entry.content.nodeAddresses[nodeID] == new.entry.content.nodeAddresses[nodeID]
-            if keepsPeers, shared.plain?.changes.settings == nil, old.hasTasks == new.hasTasks { return shared }
+            if keepsPeers, shared.packed?.changes.settings == nil, old.hasTasks == new.hasTasks { return shared }
         }
         return .init(
             OverlayNetworkChanges(from: old.map(network), to: network(new)), hasSamePeers: false,

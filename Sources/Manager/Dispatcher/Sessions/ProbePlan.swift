@@ -16,10 +16,7 @@ enum ProbePlan {
     static func requests(
         for silent: [String], witnesses: [String], in snapshot: Snapshot
     ) -> [String: [String: IPv4Address]] {
-        let able = witnesses.filter {
-            snapshot.read(Node.self, $0) { $0.reaches(dispatchLevel: DispatchLevel.nodeProbes) } == true
-        }
-        let isAble = Set(able).contains
+        let isWitness = Set(witnesses).contains
         // A host that has joined again as a new node would answer for its previous one.
         let taken = Set(witnesses.compactMap { snapshot.read(Node.self, $0, \.dataPathAddress) ?? nil })
         var byNetwork: [String: [String]] = [:]
@@ -31,11 +28,11 @@ enum ProbePlan {
             // In a large cluster, two nodes accept each other's overlay packets only if they share a network.
             var neighbours: [String] = []
             for networkID in networkIDs(of: nodeID, in: snapshot) where neighbours.count < witnessesPerNode {
-                let members = byNetwork[networkID] ?? nodeIDs(on: networkID, in: snapshot, where: isAble)
+                let members = byNetwork[networkID] ?? nodeIDs(on: networkID, in: snapshot, where: isWitness)
                 byNetwork[networkID] = members
                 neighbours += members.filter { !neighbours.contains($0) }
             }
-            let others = able.prefix(witnessesPerNode).filter { !neighbours.contains($0) }
+            let others = witnesses.prefix(witnessesPerNode).filter { !neighbours.contains($0) }
             for witness in (neighbours + others).prefix(witnessesPerNode) {
                 requests[witness, default: [:]][nodeID] = address
             }

@@ -92,11 +92,8 @@ actor Registrations {
         node.isShuttingDown = registration.isShuttingDown == true ? true : nil
         if let role = registration.role { node.note(certifiedRole: role, incarnation: registration.incarnation ?? 0) }
         if let expiry = registration.certificateExpiry { node.certificate?.expiresAt = expiry }
-        node.features = registration.features
-        node.dispatchLevel = registration.level
-        node.abilities = registration.abilities.map { abilities in
-            Array(abilities.filter { $0.rawValue.utf8.count <= Limits.abilityBytes }.prefix(Limits.abilities))
-        }
+        let abilities = (registration.abilities ?? []).filter { $0.rawValue.utf8.count <= Limits.abilityBytes }
+        node.note(abilities: Array(abilities.prefix(Limits.abilities)))
         node.status.state = registration.isStopping == true ? .unknown : .ready
         node.status.note(registration.isStopping == true ? .daemonStopped : nil)
         try transaction.put(node)

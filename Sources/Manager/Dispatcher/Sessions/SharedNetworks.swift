@@ -24,9 +24,7 @@ struct SharedNetworks: Sendable {
 
         /// How the content differs from an earlier one.
         struct Difference {
-            /// Nil if nothing has changed.
-            let plain: SharedNetworkChanges?
-            /// The changes for agents that take `.packedEndpoints`.
+            /// With packed endpoints; nil if nothing has changed.
             let packed: SharedNetworkChanges?
             let hasSamePeers: Bool
 
@@ -35,9 +33,8 @@ struct SharedNetworks: Sendable {
             /// - Parameter endpoints: those of `changes`, if they are packed already.
             init(_ changes: OverlayNetworkChanges?, hasSamePeers: Bool, endpoints: Shared<PackedEndpoints>? = nil) {
                 self.hasSamePeers = hasSamePeers
-                plain = changes.map { SharedNetworkChanges($0) }
                 guard var changes, !changes.endpoints.isEmpty else {
-                    packed = plain
+                    packed = changes.map { SharedNetworkChanges($0) }
                     return
                 }
                 changes.packedEndpoints = endpoints ?? Shared(wrappedValue: PackedEndpoints(changes.endpoints))

@@ -6,8 +6,6 @@ import Store
 /// The `SiteMap` of one snapshot. Only nodes that changed are read again. Pure.
 struct SitePlan: Sendable {
     private enum Limits {
-        /// The most nodes of earlier versions. Above it, probes are off, because each upgrade would send a long list to all nodes.
-        static let skippedNodes = 256
         /// The probes that a node gets if all others use it.
         static let probesPerSecond = 1_000
         /// The seconds between two rounds of probes. There are few steps, because each one is a message to all nodes.
@@ -17,27 +15,20 @@ struct SitePlan: Sendable {
 
     private struct Entry: Sendable, Equatable {
         let member: SiteMap.Member?
-        /// The public addresses of a node behind NAT; nil for a node whose version announces none.
-        let senders: [IPv4Address]?
+        /// The public addresses of a node behind NAT.
+        let senders: [IPv4Address]
         let isDown: Bool
         let createdAt: Timestamp
-        /// Whether the node may have tasks, and runs a version that answers no probes.
-        let ignoresProbes: Bool
 
         init(_ node: Node) {
             isDown = node.status.state == .down || node.status.hasLeft
             createdAt = node.createdAt
-            ignoresProbes =
-                !node.reaches(dispatchLevel: DispatchLevel.pathProbes) && node.status.reason != .joined && !isDown
             member = SiteMap.Member(node)
             let host = node.description.hostNetwork
             let isOwn = { (address: IPv4Address) in host?.subnets.contains { $0.contains(address) } == true }
             let isTranslated = node.dataPathAddress.flatMap { IPv4Address($0) }.map { !isOwn($0) } ?? false
             let outer = isTranslated && member?.usesSiteAddress != true ? host?.publicAddresses ?? [] : []
-            // A node that has joined and not registered yet has no level, and sends no overlay packets.
-            let isIdle = node.status.hasLeft || node.status.reason == .joined
-            let isCurrent = node.reaches(dispatchLevel: DispatchLevel.sites) || member != nil || isIdle
-            senders = isCurrent ? outer.compactMap { IPv4Address($0) } : nil
+            senders = outer.compactMap { IPv4Address($0) }
         }
     }
 
@@ -56,14 +47,9 @@ struct SitePlan: Sendable {
         if members.contains(where: { $0.site != site || $0.usesSiteAddress }) {
             next.members = distinctMembers()
         }
-        if nodes.entries.allSatisfy({ $0.value.senders != nil }) {
-            next.otherSenders = Set(nodes.entries.flatMap { $0.value.senders ?? [] }).sorted()
-        }
-        let skipped = nodes.entries.filter(\.value.ignoresProbes).map(\.id)
-        if skipped.count <= Limits.skippedNodes {
-            let seconds = Limits.probePeriods.first { nodes.entries.count < $0 * Limits.probesPerSecond }
-            next.probing = .init(seconds: seconds ?? Limits.longestProbePeriod, skipped: skipped)
-        }
+        next.otherSenders = Set(nodes.entries.flatMap(\.value.senders)).sorted()
+        let seconds = Limits.probePeriods.first { nodes.entries.count < $0 * Limits.probesPerSecond }
+        next.probing = .init(seconds: seconds ?? Limits.longestProbePeriod)
         guard next != map else { return }
         map = next
         edition += 1

@@ -30,7 +30,6 @@ package struct BalancingLoop: Sendable {
         var learner = NeedLearner()
         var rebalancer = AutoRebalancer()
         await ControlLoop(to: "store the needs of services", on: clock, rest: Limits.rest).run {
-            guard proposer.reaches(level: CommandLevel.learnedUsage) else { return Limits.interval }
             var transaction = Transaction(store.snapshot, at: clock.wall)
             let survey = UsageSurvey(transaction.snapshot, usage.figures)
             try learner.learn(from: survey, at: clock.monotonic, &transaction)

@@ -18,13 +18,8 @@ struct VolumeInventory {
     /// Whether it is the first report of a session. Within a session, only a command removes a volume.
     let isFirst: Bool
 
-    /// Does nothing while a manager of an earlier version is left: agents repeat their reports.
     func write(to store: Store, through proposer: any Proposer, clock: any TimeSource) async throws {
-        guard proposer.reaches(level: CommandLevel.volumes) else { return }
-        var report = report
-        if !proposer.reaches(level: CommandLevel.folders) { report.folders = nil }
-        let inventory = VolumeInventory(report: report, nodeID: nodeID, isFirst: isFirst)
-        while try await !store.update(through: proposer, at: clock.wall, inventory.write(to:)).value {}
+        while try await !store.update(through: proposer, at: clock.wall, write(to:)).value {}
     }
 
     /// - Returns: false if more is to be written than fits the transaction.

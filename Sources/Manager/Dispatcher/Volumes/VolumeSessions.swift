@@ -103,9 +103,7 @@ extension Snapshot {
         if count(VolumeOperation.self) > 0 { orders.operations = operations.filter { awaits(nodeID, in: $0) } }
         orders.csi = csiOrders(for: nodeID)
         orders.folders = folderOrders(for: nodeID)
-        if read(Node.self, nodeID, { $0.reaches(dispatchLevel: DispatchLevel.dataGuard) }) == true {
-            orders.needs = DataGuard.needs(on: nodeID, self)
-        }
+        orders.needs = DataGuard.needs(on: nodeID, self)
         if count(VolumeCopies.self) > 0 {
             let lineages =
                 indexed(VolumeCopies.self, by: VolumeIndex.node, nodeID).map(\.id)

@@ -62,8 +62,7 @@ public struct AccessPolicy: Codable, Sendable, Hashable {
         public var key: String?
         /// Of objects: only those that carry all of these, `key=value` or `key` alone.
         public var labels: [String]?
-        /// Of the catalog and of sessions: only what `prefix` or `key` names, one of which is set then. Managers of former versions allow
-        /// nothing by such a rule.
+        /// Of the catalog and of sessions: only what `prefix` or `key` names, one of which is set then.
         public var part: Part?
         /// The domains that routes may use, including their subdomains. Only rules for services with labels have them.
         public var domains: [String]?

@@ -29,11 +29,9 @@ public struct TaskCaller: Codable, Sendable, Hashable {
         policy = AccessPolicy(rules: [own] + DiscoveryLabel.rules(in: task.spec.containerSpec?.labels))
     }
 
-    /// Nil unless the task is on that node and has not exited. An older agent forwards any path for the clients of its host, so it is refused.
+    /// Nil unless the task is on that node and has not exited.
     public init?(_ task: ClusterTask, forwardedBy node: Node) {
-        guard task.nodeID == node.id, !task.status.state.isTerminal,
-            node.reaches(dispatchLevel: DispatchLevel.taskDiscovery)
-        else { return nil }
+        guard task.nodeID == node.id, !task.status.state.isTerminal else { return nil }
         self.init(task)
     }
 }

@@ -70,18 +70,6 @@ public enum DispatchLevel {
     public static let taskReports = 3
 }
 
-extension HostAbility {
-    /// The abilities that level 0 announces as features.
-    private static let features: [(ability: HostAbility, feature: DispatchFeatures)] = [
-        (.btrfs, .btrfs), (.haproxy, .proxy), (.ipv6, .ipv6), (.bridgeFiltering, .policies),
-    ]
-
-    /// The abilities that these features stand for.
-    public static func all(in features: DispatchFeatures) -> [HostAbility] {
-        Self.features.filter { features.contains($0.feature) }.map(\.ability)
-    }
-}
-
 extension Node {
     /// Whether its agent has announced this `DispatchLevel`, or a higher one.
     public func reaches(dispatchLevel level: Int) -> Bool { dispatchLevel ?? 0 >= level }

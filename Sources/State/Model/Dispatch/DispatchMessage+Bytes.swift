@@ -7,12 +7,11 @@ private enum Kind: UInt8 {
 }
 
 extension AgentMessage {
-    /// The binary form for a manager of that `DispatchLevel`; nil if the message is sent as JSON.
-    public func bytes(forLevel level: Int) throws -> [UInt8]? {
+    /// The binary form; nil if the message is sent as JSON.
+    public func bytes() throws -> [UInt8]? {
         var writer = ByteWriter(reserving: 256)
         switch self {
         case .logBatch(let batch): return batch.encoded
-        case _ where level < DispatchLevel.records: return nil
         case .heartbeat(let sessionID, let clock):
             writer.integer(Kind.heartbeat.rawValue)
             writer.string(sessionID)
@@ -31,7 +30,7 @@ extension AgentMessage {
         return writer.bytes
     }
 
-    /// Reads what `bytes(forLevel:)` has written, and throws on anything else.
+    /// Reads what `bytes()` has written, and throws on anything else.
     public init(bytes: [UInt8]) throws {
         var reader = RecordReader(bytes)
         switch Kind(rawValue: try reader.integer()) {
@@ -50,9 +49,8 @@ extension AgentMessage {
 }
 
 extension ManagerMessage {
-    /// The binary form for an agent of that `DispatchLevel`; nil if the message is sent as JSON.
-    public func bytes(forLevel level: Int) throws -> [UInt8]? {
-        guard level >= DispatchLevel.records else { return nil }
+    /// The binary form; nil if the message is sent as JSON.
+    public func bytes() throws -> [UInt8]? {
         var writer = ByteWriter(reserving: 1_000)
         switch self {
         case .heartbeat(let period):
@@ -75,7 +73,7 @@ extension ManagerMessage {
         return writer.bytes
     }
 
-    /// Reads what `bytes(forLevel:)` has written, and throws on anything else.
+    /// Reads what `bytes()` has written, and throws on anything else.
     public init(bytes: [UInt8]) throws {
         var reader = RecordReader(bytes)
         switch Kind(rawValue: try reader.integer()) {

@@ -7,42 +7,40 @@ public import Platform
 public enum AgentMessage: Codable, Sendable, Equatable {
     /// First on every connection, and again when the node's description changed.
     indirect case register(Registration)
-    /// `clock` is what the node takes for the time; nil from earlier versions.
+    /// `clock` is what the node takes for the time.
     case heartbeat(sessionID: String, clock: Timestamp? = nil)
     /// Batched every 100 ms; at most `DispatchLimits.statusesPerMessage`.
     case taskStatuses([TaskStatusUpdate])
-    /// The node's kernel and names hold the network state of this revision. For managers that take `.networkChanges`.
+    /// The node's kernel and names hold the network state of this revision.
     case networksApplied(revision: UInt64)
-    case logEntries(subscription: String, [LogEntry])
-    /// The same for managers that take `.logBatches`.
+    /// Log lines of one task, within the window of their subscription.
     case logBatch(LogBatch)
     /// No more entries will come; `error` says why if it was not the end of the log.
     case logEnd(subscription: String, error: String?)
-    /// Images that the node has, or no longer has. For managers that take `.images`.
+    /// Images that the node has, or no longer has.
     case images(ImageReport)
-    /// A container that no service has is to join networks of the cluster. The answer is an assignment of that task, or a refusal. For
-    /// managers that take `.attachments`.
+    /// A container that no service has is to join networks of the cluster. The answer is an assignment of that task, or a refusal.
     indirect case attach(AttachmentRequest)
-    /// Usage of the node and its tasks. For managers that take `.usage`.
+    /// Usage of the node and its tasks.
     case usage(UsageReport)
-    /// All volumes of the node, after a change. For managers that take `.volumes`.
+    /// All volumes of the node, after a change.
     case volumes(VolumeReport)
-    /// The state of the node's proxy, after a change. For managers that take `.routes`, as is the next.
+    /// The state of the node's proxy, after a change.
     case proxy(ProxyReport)
     case traffic(TrafficReport)
-    /// For managers that take `.volumeOrders`, as is the next.
+    /// The progress of the node's volume operations and copies.
     case volumeActivity(VolumeActivity)
     /// Asks for the leases of the node's volumes with `failover=auto`. They count from this reading of the node's monotonic clock.
     case leaseRequest(nanoseconds: Int64)
-    /// For managers that reach `DispatchLevel.floatingAddress`.
+    /// Whether the node holds the floating address.
     case floatingAddress(FloatingReport)
-    /// Requests the identity tokens of tasks of this node. For managers that reach `DispatchLevel.identities`.
+    /// Requests the identity tokens of tasks of this node.
     case identityRequest(taskIDs: [String])
-    /// The last run of a task's report command; nil when the task is gone. For managers that reach `DispatchLevel.taskReports`.
+    /// The last run of a task's report command; nil when the task is gone.
     case taskReport(taskID: String, run: ReportRun?)
-    /// The IDs of the nodes that do not answer this node's probes, after a change. For managers that reach `DispatchLevel.pathProbes`.
+    /// The IDs of the nodes that do not answer this node's probes, after a change.
     case silentNodes([String])
-    /// The IDs of the nodes that answer small probes but no large ones, after a change. For managers that reach `DispatchLevel.largeProbes`.
+    /// The IDs of the nodes that answer small probes but no large ones, after a change.
     case nodesLosingLargePackets([String])
     /// The answer to `ManagerMessage.challenge`.
     case present(UInt64)
@@ -72,43 +70,40 @@ public enum ManagerMessage: Codable, Sendable, Equatable {
     case logMore(subscription: String, bytes: Int)
     /// The node is to ask for a certificate and the roots that are trusted, now.
     case renewCertificate
-    /// The node is to open one more connection for requests about its containers. For agents that take `.containerCalls`.
+    /// The node is to open one more connection for requests about its containers.
     case callContainers
-    /// Images of the node that services name, whenever they change. For agents that take `.images`.
+    /// Images of the node that services name, whenever they change.
     case serviceImages([ServiceImage])
     /// A container does not get what `attach` asked for.
     case attachmentRefused(taskID: String, reason: String)
-    /// What the node's proxy is to serve. For agents that take `.routes`.
+    /// What the node's proxy is to serve.
     indirect case proxy(ProxyChanges)
-    /// For agents that take `.volumeOrders`, as is the next.
+    /// What the node is to do with its volumes.
     indirect case volumeOrders(VolumeOrders)
     /// The answer to `leaseRequest`: the volumes that the node may go on writing to.
     case leases(nanoseconds: Int64, lineages: [String])
-    /// Before the assignments of a session, and after each change. For agents that reach `DispatchLevel.sites`.
+    /// Before the assignments of a session, and after each change.
     case sites(SiteMap)
-    /// For agents that reach `DispatchLevel.floatingAddress`.
+    /// Whether the node is to hold the floating address.
     case floatingAddress(FloatingOrder)
     /// The response to `identityRequest`, by task ID. Only agents that have sent one get it, and the next.
     case identityTokens([String: String])
     /// The issuer or its signing key has changed, so the agent has to request all tokens again.
     case renewIdentityTokens
     /// The agent is to keep an idle dispatch channel to each of these managers but the leader. A manager that begins to lead sends
-    /// `managers` on it. For agents that reach `DispatchLevel.standbyChannels`.
+    /// `managers` on it.
     case standBy([ManagerEndpoint])
-    /// Asks whether the agent is still there, because another one registers as its node. For agents that reach `DispatchLevel.copies`,
-    /// as is the next.
+    /// Asks whether the agent is still there, because another one registers as its node.
     case challenge(UInt64)
     /// The answer to a registration: another machine, at this address, is running as the node.
     case copy(of: String)
-    /// Asks the agent to probe the hosts of silent nodes: their data path addresses by node ID, and a reading of the leader's clock. For
-    /// agents that reach `DispatchLevel.nodeProbes`.
+    /// Asks the agent to probe the hosts of silent nodes: their data path addresses by node ID, and a reading of the leader's clock.
     case probe(nodes: [String: IPv4Address], nanoseconds: Int64)
 }
 
 /// The bounds and periods of the dispatcher protocol.
 public enum DispatchLimits {
     public static let statusesPerMessage = 512
-    public static let logEntriesPerMessage = 256
     /// Bytes of one node's log that wait for a reader at most.
     public static let logWindow = 256 << 10
     /// From an agent's status report to its next, for each status in it: one task's way to running is told step by step,
@@ -167,21 +162,22 @@ public struct Registration: Codable, Sendable, Equatable {
     public var statuses: [TaskStatusUpdate]
     /// In the first registration of a connection. The leader records them before it gives the node a task.
     public var volumes: VolumeReport?
-    /// Features of the agent; nil from earlier versions.
-    public var features: DispatchFeatures?
-    /// The agent's `DispatchLevel`, and the abilities of its host. Both are nil at level 0.
-    public var level: Int?
-    public var abilities: [HostAbility]?
+    /// The abilities of its host; nil from a release that is too old to register.
+    public var abilities: [HostAbility]? {
+        didSet { features = LastReleaseAnnouncement.features(of: abilities ?? []) }
+    }
+    private var features: UInt32?
+    private var level: Int? = LastReleaseAnnouncement.level
     /// What needs a person on the node: other nodes do not reach these addresses, or its disk fills up. It ends with the messages of
-    /// `conditions`, for managers up to version 0.5.0.
+    /// `conditions`.
     public var problem: String?
     /// True if `problem` includes the disk.
     public var hasFullDisk: Bool?
-    /// The faults of the host; nil for none, and from earlier versions.
+    /// The faults of the host; nil for none.
     public var conditions: [NodeCondition]?
-    /// Whether the node's host shuts down or reboots; nil for no. Managers that take `.hostShutdown` move its tasks.
+    /// Whether the node's host shuts down or reboots; nil for no. The leader then moves its tasks.
     public var isShuttingDown: Bool?
-    /// True if the node's daemon is about to stop while its tasks keep running. Managers that take `.plannedStop` wait for it.
+    /// True if the node's daemon is about to stop while its tasks keep running. The leader then waits for it.
     public var isStopping: Bool?
     /// True if the node runs a proxy, which it stops only when it is told so.
     public var runsProxy: Bool?
@@ -192,12 +188,12 @@ public struct Registration: Codable, Sendable, Equatable {
     /// The role and the incarnation in the certificate that the node has now.
     public var role: NodeRole?
     public var incarnation: UInt32?
-    /// When that certificate expires; nil from earlier versions.
+    /// When that certificate expires.
     public var certificateExpiry: Timestamp?
 
     public init(
         description: NodeDescription, dataPathAddress: String, clusterAddress: String? = nil,
-        statuses: [TaskStatusUpdate], features: DispatchFeatures? = nil, problem: String? = nil,
+        statuses: [TaskStatusUpdate], abilities: [HostAbility] = [], problem: String? = nil,
         isShuttingDown: Bool? = nil
     ) {
         self.isShuttingDown = isShuttingDown
@@ -206,7 +202,8 @@ public struct Registration: Codable, Sendable, Equatable {
         self.dataPathAddress = dataPathAddress
         self.clusterAddress = clusterAddress
         self.statuses = statuses
-        self.features = features
+        self.abilities = abilities
+        features = LastReleaseAnnouncement.features(of: abilities)
     }
 }
 
@@ -215,20 +212,19 @@ public struct Session: Codable, Sendable, Equatable {
     public var id: String
     public var heartbeatPeriodNanoseconds: Int64
     public var managers: [ManagerEndpoint]
-    /// Features of the manager; nil from earlier versions.
-    public var features: DispatchFeatures?
-    /// The manager's `DispatchLevel`; nil for level 0.
-    public var level: Int?
+    private var version: Int? = ProtocolVersion.current
+    private var features: UInt32? = LastReleaseAnnouncement.leaderFeatures
+    private var level: Int? = LastReleaseAnnouncement.level
 
-    public init(
-        id: String, heartbeatPeriodNanoseconds: Int64, managers: [ManagerEndpoint], features: DispatchFeatures? = nil,
-        level: Int? = nil
-    ) {
-        self.level = level
+    /// The leader's `ProtocolVersion`; nil for a release before 0.6.0.
+    public var protocolVersion: Int? {
+        version ?? (level == LastReleaseAnnouncement.level ? LastReleaseAnnouncement.protocolVersion : nil)
+    }
+
+    public init(id: String, heartbeatPeriodNanoseconds: Int64, managers: [ManagerEndpoint]) {
         self.id = id
         self.heartbeatPeriodNanoseconds = heartbeatPeriodNanoseconds
         self.managers = managers
-        self.features = features
     }
 }
 
@@ -278,7 +274,7 @@ public struct AssignmentSet: Codable, Sendable, Equatable {
     public var networkState: NetworkState
     /// Ids of the secrets and configs that these tasks use, of those that there are; the node forgets all others.
     public var files: [String]?
-    /// Ids of further tasks of the node, which come in the next messages. For agents that take `.networkChanges`.
+    /// Ids of further tasks of the node, which come in the next messages.
     public var laterTasks: [String]?
     /// The groups of `Registration.endpoints` that are current and left out of `networkState`, by network ID.
     public var keptEndpoints: [String: UInt64]?
@@ -316,21 +312,18 @@ public struct AssignmentChanges: Codable, Sendable, Equatable {
     public var updatedTasks: [ClusterTask]
     /// Tasks the managers no longer know: stop and remove what is left of them.
     public var removedTasks: [String]
-    /// The node's whole network state; nil if nothing of it changed.
-    public var networkState: NetworkState?
-    /// Changes of the network state, in place of the whole. For agents that take `.networkChanges`.
+    /// Changes of the node's network state; nil if there are none.
     public var networkChanges: NetworkStateChanges?
     /// Ids of secrets and configs that no task of the node uses any more: the node forgets them.
     public var removedFiles: [String]?
 
     public init(
         sequence: UInt64, updatedTasks: [ClusterTask] = [], removedTasks: [String] = [],
-        networkState: NetworkState? = nil, networkChanges: NetworkStateChanges? = nil, removedFiles: [String] = []
+        networkChanges: NetworkStateChanges? = nil, removedFiles: [String] = []
     ) {
         self.sequence = sequence
         self.updatedTasks = updatedTasks
         self.removedTasks = removedTasks
-        self.networkState = networkState
         self.networkChanges = networkChanges
         self.removedFiles = removedFiles.isEmpty ? nil : removedFiles
     }

@@ -16,9 +16,9 @@ public struct HeldImage: Codable, Sendable, Equatable {
     public var storedAt: Timestamp
     /// Nil: the node has no more of it than it runs. Otherwise it keeps all of it for the cluster's registry, with these other manifests.
     public var manifests: [String]?
-    /// The digests of the nested indexes that lead from `origins` to its manifest. Earlier versions do not pull such images.
+    /// The digests of the nested indexes that lead from `origins` to its manifest.
     public var nestedLists: [String]?
-    /// When it got each of `names`. Earlier versions do not record it.
+    /// When it got each of `names`.
     public var taggedAt: [String: Timestamp]?
     /// The names under which services run it, where a user gave them on some node.
     public var serviceNames: [String: ImageNaming]?
@@ -72,7 +72,7 @@ public struct ServiceImage: Codable, Sendable, Hashable {
     public var isPushed: Bool?
     /// Where the image got this name; nil for the image of a registry.
     public var naming: ImageNaming?
-    /// True if some node has pulled it from the registry of this name. Agents of earlier versions ignore it.
+    /// True if some node has pulled it from the registry of this name.
     public var isPulled: Bool?
 
     public init(digest: String, name: String, isPushed: Bool = false, naming: ImageNaming? = nil) {

@@ -45,7 +45,7 @@ public struct OverlayNetwork: Codable, Sendable, Equatable {
     @Shared public var endpoints: [Endpoint]
     /// Sorted by service id.
     public var services: [VirtualService]
-    /// Nil from managers of an earlier version.
+    /// Nil in a state that a node has stored without them.
     public var details: Details?
     /// On an encrypted network the nodes that have tasks there and can encrypt; nil on others.
     public var encryptedPeers: [EncryptedPeer]?
@@ -59,8 +59,8 @@ public struct OverlayNetwork: Codable, Sendable, Equatable {
     /// Both subnets of a network that has IPv6 as well.
     public var subnets: SubnetPair? { ipv6Subnet.map { SubnetPair(subnet, $0) } }
 
-    /// Set in `vni`: packets between nodes are encrypted. No kernel makes a VXLAN device with such a number, so that an earlier version,
-    /// which knows nothing of encryption, sends nothing.
+    /// Set in `vni`: packets between nodes are encrypted. No kernel makes a VXLAN device with such a number, so code that
+    /// overlooks the mark sends nothing.
     public static let encryptionMark: UInt32 = 1 << 24
 
     /// Whether packets between nodes are encrypted.
@@ -149,7 +149,7 @@ public struct Endpoint: Codable, Sendable, Equatable {
     public var aliases: [String]
     /// Running (and healthy): takes part in load balancing and `tasks.` names. Others keep their place in FDB and neighbours only.
     public var isReady: Bool
-    /// Set only for started tasks with a readiness check or a leader check. Agents of version 0.5.0 ignore it.
+    /// Set only for started tasks with a readiness check or a leader check.
     public var role: Role?
 
     /// What the checks of a task mean for its names and connections. A task with a role keeps its own names while it is not ready.
@@ -187,9 +187,9 @@ public struct VirtualService: Codable, Sendable, Equatable {
     public var aliases: [String]
     /// Nil in `dnsrr` mode: the name answers with the backends' addresses.
     public var address: IPv4Address?
-    /// The stack that it belongs to; nil if there is none, and from managers of an earlier version.
+    /// The stack that it belongs to; nil if there is none.
     public var stack: String?
-    /// True while its only task is being replaced: new connections wait for the successor. Agents of version 0.5.0 ignore it.
+    /// True while its only task is being replaced: new connections wait for the successor.
     public var expectsTask: Bool?
 
     /// The label of services and containers that names their stack.
@@ -217,14 +217,13 @@ public struct PublishedPort: Codable, Sendable, Equatable {
     public static let noTask = ""
     /// Whether it is open on 127.0.0.1 alone; nil for no. For agents that take `.localPorts`.
     public var isLocal: Bool?
-    /// The ranges of the node's addresses on which it is open, sorted; nil for all, and where `isLocal` is set. For agents that reach
-    /// `DispatchLevel.portAddresses`.
+    /// The ranges of the node's addresses on which it is open, sorted; nil for all, and where `isLocal` is set.
     public var addresses: [IPv4Prefix]?
     /// See `VirtualService.expectsTask`.
     public var expectsTask: Bool?
-    /// True if tasks see the addresses of clients that come through an ingress router. Agents below `DispatchLevel.clientAddresses` ignore it.
+    /// True if tasks see the addresses of clients that come through an ingress router.
     public var keepsClientAddress: Bool?
-    /// True if local tasks are not preferred. Agents below `DispatchLevel.clientAddresses` ignore it.
+    /// True if local tasks are not preferred.
     public var isSpread: Bool?
 
     public init(

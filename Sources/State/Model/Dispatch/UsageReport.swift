@@ -4,7 +4,7 @@ public struct TaskUsage: Codable, Sendable, Equatable {
     public var milliCPUs: Int
     /// Bytes, without files that were not read lately.
     public var memory: Int64
-    /// The part of `memory` that is file cache, which the kernel takes back when memory is short. Zero from earlier versions.
+    /// The part of `memory` that is file cache, which the kernel takes back when memory is short.
     public var cache: Int64
     /// The metric that its service is scaled by; nil if there is none, or where it could not be read.
     public var metric: Double?
@@ -30,9 +30,9 @@ public struct NodeUsage: Codable, Sendable, Equatable {
     public var milliCPUs: Int
     /// Bytes that are not available to new programs.
     public var memory: Int64
-    /// The used percentage of the disk of the data directory; nil from earlier versions.
+    /// The used percentage of the disk of the data directory.
     public var diskPercent: Int?
-    /// The memory of all containers, also of those that are not tasks, without file cache; nil from earlier versions.
+    /// The memory of all containers, also of those that are not tasks, without file cache.
     public var containerMemory: Int64?
 
     public init(milliCPUs: Int, memory: Int64, diskPercent: Int? = nil) {

@@ -183,17 +183,17 @@ public struct NodeDescription: Codable, Sendable, Equatable {
     public var tlsInfo: TLSInfo?
     /// The `ProtocolVersion` of its daemon. An extra field.
     public var protocolVersion: Int?
-    /// Nil from earlier versions. Docker has no word for it.
+    /// The networks of its host. Docker has no word for it.
     public var hostNetwork: HostNetwork?
     /// Where the node serves the cluster's registry; nil if it does not. Docker has no word for it.
     public var registryPort: UInt16?
-    /// Nil on a node that cannot encrypt, and from earlier versions. Docker has no word for it.
+    /// Nil on a node that cannot encrypt. Docker has no word for it.
     public var tunnelEnd: TunnelEnd?
-    /// Nil on a node that cannot have tunnels to other sites, and from earlier versions. Docker has no word for it.
+    /// Nil on a node that cannot have tunnels to other sites. Docker has no word for it.
     public var siteEnd: SiteEnd?
-    /// Nil from earlier versions. Docker has no word for it.
+    /// The kinds of isolation that work there. Docker has no word for it.
     public var isolation: NodeIsolation?
-    /// The memory limit of all its containers together; nil without one, and from earlier versions. Docker has no word for it.
+    /// The memory limit of all its containers together; nil without one. Docker has no word for it.
     public var containerMemory: Int64?
 
     /// The node's size: the memory that reservations count against.

@@ -16,19 +16,6 @@ public struct ProxyChanges: Codable, Sendable, Equatable {
     var removedCertificates: [String] = []
     var visitors: [String: RouteVisitor]?
     var removedVisitors: [String]?
-
-    /// The message for an agent of dispatch level 0. The routes that it cannot serve are answered with 503.
-    public var forLevelZero: ProxyChanges {
-        var changes = self
-        changes.routes.removeAll(where: \.route.host.isHidden)
-        for index in changes.routes.indices where changes.routes[index].route.needsLevelOne {
-            changes.routes[index].route.options = RouteOptions()
-            changes.routes[index].route.problem = "this node has an earlier version"
-        }
-        changes.visitors = nil
-        changes.removedVisitors = nil
-        return changes
-    }
 }
 
 extension ProxyTable {

@@ -90,7 +90,7 @@ public struct ProxyRoute: Codable, Sendable, Equatable {
     public var expectsTask = false
     /// True while an update depends on the share of errors. Proxies then report more often.
     public var isWatched = false
-    /// Nil if its stack never sleeps. Agents below `DispatchLevel.sleep` ignore it.
+    /// Nil if its stack never sleeps.
     public var sleep: Sleep?
 
     public init(_ route: WebRoute, serviceID: String, serviceName: String) {

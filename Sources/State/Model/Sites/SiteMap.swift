@@ -32,24 +32,21 @@ public struct SiteMap: Codable, Sendable, Equatable {
 
     /// Sorted by node ID. Empty while no node needs a tunnel.
     public var members: [Member]
-    /// Nil until all nodes run a version that announces its addresses. From then on, nodes accept overlay packets only from the tunnel
-    /// addresses of their networks and from these, which are the public addresses of nodes behind NAT.
+    /// The public addresses of nodes behind NAT. Nodes accept overlay packets only from these, and from the tunnel addresses of their
+    /// networks. Nil until a leader has sent them: a node then accepts all senders.
     public var otherSenders: [IPv4Address]?
 
-    /// How nodes probe their overlay paths; nil if they are not to. For agents that reach `DispatchLevel.pathProbes`.
+    /// How nodes probe their overlay paths; nil if they are not to.
     public var probing: Probing?
 
     /// The settings of the probes between nodes.
     public struct Probing: Codable, Sendable, Equatable {
         /// The seconds between two rounds. They grow with the cluster, because all nodes may probe the same one.
         public var seconds: Int
-        /// The IDs of the nodes whose version answers no probes, sorted.
-        public var skipped: [String]
+        /// Always empty. Release 0.6.0 requires the field.
+        private var skipped: [String] = []
 
-        public init(seconds: Int, skipped: [String]) {
-            self.seconds = seconds
-            self.skipped = skipped
-        }
+        public init(seconds: Int) { self.seconds = seconds }
     }
 
     public init(members: [Member] = [], otherSenders: [IPv4Address]? = nil) {

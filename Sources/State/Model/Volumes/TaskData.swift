@@ -1,6 +1,6 @@
 public import Platform
 
-/// The managers' decisions about the data of one task. Nodes below `DispatchLevel.folders` ignore them.
+/// The managers' decisions about the data of one task.
 public struct TaskData: Codable, Sendable, Equatable {
     /// The command that loads a dump before the task counts as running. The leader removes it afterwards.
     public var load: String?
@@ -20,9 +20,9 @@ public struct TaskData: Codable, Sendable, Equatable {
     public var stackServices: [String]?
     /// For a new database of a stack: where one that has left the stack has kept its data. Otherwise, a mount that it has changed.
     public var renamedData: ClusterVolume.Use?
-    /// The name in its slot's `SlotHostname`. Only nodes with `DispatchLevel.hostnames` get one.
+    /// The name in its slot's `SlotHostname`.
     public var hostname: String?
-    /// True if no task may start on the files of a `FirstStart` that has failed. Needs `CommandLevel.firstStarts`.
+    /// True if no task may start on the files of a `FirstStart` that has failed.
     public var guardsFirstStart: Bool?
 
     public init() {}

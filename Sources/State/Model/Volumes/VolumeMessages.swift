@@ -19,11 +19,11 @@ public struct VolumeSummary: Codable, Sendable, Equatable {
     public var copies: [CopySummary]?
     /// What needs a person, as a sentence.
     public var warning: String?
-    /// Nil from a leader of an earlier version, and outside of the list of volumes.
+    /// Nil outside of the list of volumes.
     public var usage: VolumeUsage?
     /// The places to which `volume replace --copy` takes its files, as the user has named them; nil for none.
     public var copyTargets: [String]?
-    /// The choices of `volume replace` that have yet to be used. Nil if no task keeps data here, and from a leader of an earlier version.
+    /// The choices of `volume replace` that have yet to be used. Nil if no task keeps data here.
     public var choices: [VolumeReplacement]?
 
     public init(_ record: ClusterVolume, status: String, users: [String]) {

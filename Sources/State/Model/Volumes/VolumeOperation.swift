@@ -15,12 +15,12 @@ public struct VolumeOperation: ClusterObject {
         case restore(snapshotID: String)
         /// The target restores backups: the ID of a `VolumeBackup` for the name of each volume. It may be the source too.
         /// A folder has no entry if it comes with the backup of one that contains it.
-        /// Without any entry, the volumes are emptied. That needs `DispatchLevel.dumpLoads`.
+        /// Without any entry, the volumes are emptied.
         case recovery(backups: [String: String])
-        /// The only volume gets the driver `martlet` on its own node. Needs `CommandLevel.stackBackups` and `DispatchLevel.dataGuard`.
+        /// The only volume gets the driver `martlet` on its own node.
         case conversion(options: [String: String])
         /// The target brings back the data that a recovery has replaced, by the name of each volume. A directory inside another one has no
-        /// entry. The source has the restored data, and may be the target too. Needs `CommandLevel.pinsAndUndo` and `DispatchLevel.undo`.
+        /// entry. The source has the restored data, and may be the target too.
         case undo(restores: [String: ClusterVolume.Restore])
     }
 
@@ -91,7 +91,7 @@ public struct VolumeOperation: ClusterObject {
     public var isHeld: Bool?
     /// For the recovery of a cluster: the times of the backups of folders. A folder that has survived with newer files stays as it is.
     public var survivorsAfter: [String: Timestamp]?
-    /// For a recovery: the volumes that get only a part of their backup, or only in one part. Needs `DispatchLevel.subpathRestores`.
+    /// For a recovery: the volumes that get only a part of their backup, or only in one part.
     public var subpaths: [String: Subpaths]?
     /// For a recovery: the dumps that are loaded after it.
     public var loads: [DumpLoad]?

@@ -12,9 +12,9 @@ public struct VolumeOrders: Codable, Sendable, Equatable {
     public var csi: [CSIOrder] = []
     /// Nil unless it is restoring a backup.
     public var backups: BackupRepository?
-    /// Nil if there are none, and for nodes below `DispatchLevel.folders`.
+    /// Nil if there are none.
     public var folders: FolderOrders?
-    /// Nil from a leader below `DispatchLevel.dataGuard`, and for such a node.
+    /// The data on the node that the cluster still needs.
     public var needs: VolumeNeeds?
 
     /// A node that sends data.

@@ -15,7 +15,7 @@ public struct VolumeReport: Codable, Sendable, Equatable {
     public var steps: [String: VolumeOperation.Step]?
     /// Nil if it has no plugin, and claims no such volume.
     public var csi: CSIReport?
-    /// Nil below `DispatchLevel.folders`.
+    /// The directories of its host that the leader has asked for.
     public var folders: FolderReport?
 
     /// A standby copy on the node.
@@ -55,7 +55,7 @@ public struct NodeVolume: Codable, Sendable, Equatable {
     public var size: Int64?
     /// For an anonymous volume that outlives its task: the slot whose tasks use it, such as `shop_db.1`.
     public var owner: String?
-    /// For such a volume: its path in the container. Nil below `DispatchLevel.folders`.
+    /// For such a volume: its path in the container.
     public var target: String?
     /// Names of some containers that mount it and belong to no service.
     public var containers: [String]?

@@ -6,7 +6,7 @@ public struct VolumeSeed: Codable, Sendable, Equatable {
     /// Set if the path is a single file: its name at the top of the layer. The mount's subpath is its name in the volume. Unlike a folder,
     /// the file follows the image until a container has changed it.
     public var file: String?
-    /// True if the files of a directory follow the image in the same way. Needs `CommandLevel.seedUpdates`.
+    /// True if the files of a directory follow the image in the same way.
     public var updates: Bool?
 
     public init(image: String? = nil, file: String? = nil) {

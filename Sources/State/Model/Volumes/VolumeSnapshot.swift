@@ -56,7 +56,6 @@ public struct SnapshotRequest: Codable, Sendable, Equatable {
 }
 
 /// The leader's request that a node take snapshots of one moment before a release. The answer has one for each volume.
-/// Needs `DispatchLevel.folders`.
 public struct ReleaseSnapshotRequest: Codable, Sendable, Equatable {
     public static let path = "/release-snapshots"
 
@@ -72,7 +71,6 @@ public struct ReleaseSnapshotRequest: Codable, Sendable, Equatable {
 }
 
 /// The leader's request that a node clone volumes of the driver `martlet` as of one moment. It does nothing if all clones exist.
-/// Needs `DispatchLevel.folders`.
 public struct CloneRequest: Codable, Sendable, Equatable {
     public static let path = "/clones"
 

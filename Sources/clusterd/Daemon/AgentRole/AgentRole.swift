@@ -131,9 +131,7 @@ actor AgentRole {
             proxy: proxy, floating: floating, search: search, watch: watch, whereabouts: whereabouts,
             time: links.loop.time, onRemoval: onRemoval)
         await role.connectTransfers(of: environment, through: links)
-        let reach = ManagerReach(
-            links: links, level: { [weak role] in await role?.session.level ?? 0 },
-            leader: { [weak role] in await role?.leader() })
+        let reach = ManagerReach(links: links) { [weak role] in await role?.leader() }
         environment.discovery.changeWay { way in
             (way.reach, way.nodeID) = (reach, identity.nodeID)
             way.managers = { [weak role] in
@@ -154,7 +152,7 @@ actor AgentRole {
                 dial: { try await links.stream(.volumes, to: $0) },
                 dialGateway: { [weak self] in
                     guard let leader = await self?.leader() else { throw ClusterForwarding.noLeader }
-                    return try await links.stream(.backups, to: leader.endpoint)
+                    return try await links.stream(.backups, to: leader)
                 },
                 fetchImage: { image in
                     guard environment.configuration.sharesImages else { return }
@@ -259,11 +257,8 @@ actor AgentRole {
     /// Whether the cluster has removed this node.
     var isRemoved: Bool { removal != nil }
 
-    /// The leader that has this node registered, and what it takes; nil while there is none.
-    func leader() async -> (endpoint: ManagerEndpoint, features: DispatchFeatures)? {
-        guard await session.isConnected, let endpoint = await session.managers.first else { return nil }
-        return (endpoint, await session.features)
-    }
+    /// The leader that has this node registered; nil while there is none.
+    func leader() async -> ManagerEndpoint? { await session.isConnected ? session.managers.first : nil }
 
     /// Why the node does not reach its managers, and what to do about it; nil if it does.
     ///
@@ -400,7 +395,7 @@ extension Registration {
         self.init(
             description: description, dataPathAddress: whereabouts.dataPath.map { "\($0)" } ?? identity.dataPathAddress,
             clusterAddress: whereabouts.own?.address ?? identity.advertiseAddress, statuses: [],
-            features: .current.subtracting(await network.missingFeatures),
+            abilities: await network.abilities,
             problem: problems.isEmpty ? nil : problems.joined(separator: "; "))
         if report.hasFullDisk { hasFullDisk = true }
         if !report.conditions.isEmpty { conditions = report.conditions }

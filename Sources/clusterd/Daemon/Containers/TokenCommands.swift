@@ -65,7 +65,6 @@ struct TokenCommands: Sendable {
 
     private func kill(_ path: String) async {
         for _ in 0..<Limits.attempts {
-            // A node of an earlier version answers 404.
             if await ask(.post, path + "/kill").status.code < 500 { return }
             try? await time.sleep(for: Limits.poll)
         }

@@ -71,7 +71,7 @@ actor CatalogFeed {
 
     /// Answers a copy once there are news for it (`CatalogNews`), or without any after some time. The query has the copy's revision,
     /// `after`, unless it has nothing yet, who sent it that, `of`, the seconds to `wait`, how the whole catalog may be compressed,
-    /// `packed`, and the digest of its prepared `queries`; former versions know none, and say none.
+    /// `packed`, and the digest of its prepared `queries`.
     ///
     /// - Parameter anonymous: what those may do on the discovery port who show no token; nil if they may do everything.
     func respond(

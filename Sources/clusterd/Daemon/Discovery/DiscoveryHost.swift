@@ -14,12 +14,11 @@ struct DiscoveryHost: Sendable {
     static let catalogPath = "/catalog"
     /// Whether the one whose token the request shows may make the call that the query describes.
     static let admissionPath = "/admission"
-    /// Asks for the `CatalogRights` with which the call is allowed. Only for managers that announce `DispatchFeatures.namedRights`.
+    /// Asks for the `CatalogRights` with which the call is allowed. Release 0.6.0 sends them only with this option.
     static let rightsOption = "rights"
-    /// `PUT`: a container of the node has another name, as the query says. Only for managers that announce
-    /// `DispatchFeatures.containerNames`.
+    /// `PUT`: a container of the node has another name, as the query says.
     static let containerNamePath = "/container-name"
-    /// Followed by the ID of a task of the node, and the path of that task's request. Only for `DispatchLevel.taskDiscovery`.
+    /// Followed by the ID of a task of the node, and the path of that task's request.
     static let taskPath = "/task/"
 
     private enum Limits {
@@ -104,11 +103,6 @@ struct DiscoveryHost: Sendable {
         }
         let call = HTTPRequest(HTTPMethod(method), target, headers: request.headers)
         let caller = try node.tokens?.caller(onDiscoveryPort: call)
-        // Who does not ask for them would take the call for allowed as a whole.
-        guard request.query.contains(Self.rightsOption) else {
-            try caller?.check(discovery: call)
-            return HTTPResponse(.noContent)
-        }
         let rights = try caller?.catalogRights(for: call) ?? .all
         return try rights == .all ? HTTPResponse(.noContent) : HTTPResponse.json(rights)
     }

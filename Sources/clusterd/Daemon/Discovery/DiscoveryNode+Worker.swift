@@ -99,8 +99,9 @@ extension DiscoveryNode {
         let word = AccessTokens.word(of: request)
         let need = DiscoveryAPI.rights(for: request).need.map { "\($0.access) \($0.kind)" } ?? ""
         let call = need + " " + Digest.hex(Digest.sha256(word ?? ""))
-        var query: [(String, String?)] = [("method", request.method.name), ("target", request.target)]
-        if await reach.takes(.namedRights) { query.append((DiscoveryHost.rightsOption, nil)) }
+        let query: [(String, String?)] = [
+            ("method", request.method.name), ("target", request.target), (DiscoveryHost.rightsOption, nil),
+        ]
         let question = HTTPRequest(
             .get, DiscoveryHost.admissionPath, query: query,
             headers: word.map { ["X-Consul-Token": $0] } ?? [:])
@@ -131,8 +132,7 @@ extension DiscoveryNode {
         var onward = try await DiscoveryAPI.completed(request, node: ownNode.name)
         if let task { onward = onward.moved(to: DiscoveryHost.taskPath + task.taskID + onward.path) }
         let isSlow = request.query["index"] != nil || request.query.contains("watch")
-        var answer = try await reach.send(
-            onward, as: isSlow ? .slow : .quick, level: task == nil ? 0 : DispatchLevel.taskDiscovery)
+        var answer = try await reach.send(onward, as: isSlow ? .slow : .quick)
         // Whoever registers a service finds it here.
         try await self.reach(answer)
         answer.headers[Self.revisionField] = nil

@@ -6,8 +6,8 @@ import Synchronization
 
 /// The way from this node to the manager that has it registered, for all that the discovery API cannot answer here.
 final class ManagerReach: Sendable {
-    /// The leader that has this node registered, and what it takes; nil while there is none.
-    typealias Leader = @Sendable () async -> (endpoint: ManagerEndpoint, features: DispatchFeatures)?
+    /// The leader that has this node registered; nil while there is none.
+    typealias Leader = @Sendable () async -> ManagerEndpoint?
 
     /// The kind of a call. Each kind has its own connections to a manager, so that none can take those of another. A
     /// node's other connections need room too (`ServedChannels.Limits.ofNode`).
@@ -27,41 +27,27 @@ final class ManagerReach: Sendable {
 
     private let links: ClusterLinks
     let leader: Leader
-    private let level: @Sendable () async -> Int
     private let clients = Mutex<Clients?>(nil)
 
-    /// - Parameter level: the `DispatchLevel` that the leader has announced.
-    init(links: ClusterLinks, level: @escaping @Sendable () async -> Int, leader: @escaping Leader) {
-        self.level = level
+    init(links: ClusterLinks, leader: @escaping Leader) {
         self.links = links
         self.leader = leader
     }
 
     /// The manager's answer. A call that was not sent, or that only reads, goes to the next leader when one is lost.
     ///
-    /// - Parameters:
-    ///   - feature: what the manager must take.
-    ///   - needed: the `DispatchLevel` that it must have.
     /// - Throws: `HTTPError` 500 where no manager can be asked.
-    func send(
-        _ request: HTTPRequest, as kind: Kind = .quick, needing feature: DispatchFeatures = .discovery,
-        level needed: Int = 0
-    ) async throws -> HTTPResponse {
+    func send(_ request: HTTPRequest, as kind: Kind = .quick) async throws -> HTTPResponse {
         try await ClusterForwarding(noLeader: Self.noLeader, time: links.loop.time) { [self] in
             guard let leader = await leader() else { return .unknown }
-            guard leader.features.contains(feature) else { throw Self.formerVersion }
-            if needed > 0, await level() < needed { throw Self.belowLevel }
-            return client(of: leader.endpoint, for: kind).map { .leader($0) } ?? .unknown
+            return client(of: leader, for: kind).map { .leader($0) } ?? .unknown
         }.respond(to: request)
     }
-
-    /// Whether the leader that has this node registered has announced it.
-    func takes(_ feature: DispatchFeatures) async -> Bool { await leader()?.features.contains(feature) ?? false }
 
     /// Has others find a container of this node by another name on the cluster's networks.
     func rename(container id: String, to name: String) async throws {
         let request = HTTPRequest(.put, DiscoveryHost.containerNamePath, query: [("id", id), ("name", name)])
-        let answer = try await send(request, needing: .containerNames)
+        let answer = try await send(request)
         guard answer.status.isSuccess else { throw try await HTTPError(answer) }
     }
 
@@ -88,13 +74,4 @@ final class ManagerReach: Sendable {
         "No cluster leader: this node reaches no manager, or too few managers are online. A node that has received "
             + "the catalog still finds services, except with ?consistent, ?leader or an exceeded ?max_stale. "
             + "A worker also needs a manager for every query with a token.")
-
-    private static let belowLevel = HTTPError(
-        .internalServerError,
-        "No cluster leader: the leader's version of clusterd does not serve tasks. Upgrade the managers.")
-
-    private static let formerVersion = HTTPError(
-        .internalServerError,
-        "No cluster leader: the managers run a version of clusterd that does not serve workers. Use a manager, or upgrade them."
-    )
 }

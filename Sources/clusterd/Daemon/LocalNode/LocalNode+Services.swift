@@ -16,7 +16,7 @@ extension LocalNode {
                 dnsAddress: configuration.servesNames ? "\(configuration.names.address)" : nil,
                 servers: { [discovery] in await discovery.managerIDs })
             if let port = configuration.listenAddress.port { settings.clusterPort = port }
-            settings.leader = { [discovery] in await discovery.worker.reach?.leader()?.endpoint }
+            settings.leader = { [discovery] in await discovery.worker.reach?.leader() }
             settings.isTaskHealthy = { [containers = agent.engine.containers] taskID in
                 let record = try? await containers.record(Worker.containerID(taskID))
                 return record?.isAlive == true && record?.health?.status != .unhealthy

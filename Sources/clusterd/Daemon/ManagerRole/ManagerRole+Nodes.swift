@@ -58,7 +58,7 @@ extension ManagerRole {
 
     /// Admits a node with the role of its token and a new ID. The caller has confirmed that this manager leads.
     ///
-    /// - Throws: `HTTPError` 403 for a token that lets nobody in, 400 for what else is wrong with the request.
+    /// - Throws: `HTTPError` 403 for a token that lets nobody in or a version that is too old, 400 for what else is wrong with the request.
     func admit(_ request: JoinRequest) async throws -> (PeerIdentity, JoinAnswer) {
         let snapshot = store.snapshot
         let role = try CertificatePolicy.role(of: request.token, in: snapshot, now: time.wall)
@@ -74,12 +74,8 @@ extension ManagerRole {
         guard try JSON.encode(request.description).count <= Limits.descriptionBytes else {
             throw HTTPError(.badRequest, "the description of the node is larger than \(Limits.descriptionBytes) bytes")
         }
-        guard role != .manager || request.description.protocolVersion ?? CommandLevel.first >= members.level().level
-        else {
-            throw HTTPError(
-                .badRequest,
-                "this host runs a version of clusterd that is too old to be a manager of this cluster. Upgrade it first, or join "
-                    + "with the worker token")
+        if let refusal = snapshot.refusal(ofNewMember: "this host", version: request.description.protocolVersion) {
+            throw HTTPError(.forbidden, refusal)
         }
         let sites = SiteAdmission(snapshot, cache: &siteCache)
         let node = PeerIdentity(

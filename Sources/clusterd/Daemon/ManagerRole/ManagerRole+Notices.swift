@@ -66,7 +66,7 @@ extension ManagerRole {
 
     private func call(_ nodes: [Node]) async {
         let own = identity.nodeID
-        // Managers hear of this one as members of the group. Earlier versions of theirs answer no notices.
+        // Managers hear of this one as members of the group.
         let addresses = nodes.filter { $0.id != own && $0.currentRole == .worker }.compactMap(\.clusterAddress)
         let (managers, links) = (endpoints(), links)
         await withTaskGroup(of: Void.self) { group in

@@ -32,7 +32,7 @@ actor ManagerRole {
     let raftLinks: RaftLinks
     let links: ClusterLinks
     let manager: Manager
-    let proposer: LevelledProposer
+    let proposer: RaftProposer
     let members: RaftMembers
     private let servers: ManagerServers
     let environment: MembershipEnvironment
@@ -128,9 +128,9 @@ actor ManagerRole {
         self.former = former
         self.environment = environment
         members = RaftMembers(raft: raft, store: store, links: links, whereabouts: environment.whereabouts)
-        let proposer = LevelledProposer(RaftProposer(node: raft), schema: store.schema) { [members] in
-            members.level()
-        }
+        let proposer = RaftProposer(node: raft)
+        raft.allowLeases(environment.configuration.readsByLease)
+        raft.allowBatches(true)
         let outside = environment.configuration.registries
         manager = Manager(
             store: store, proposer: proposer, members: members, clock: environment.time,
@@ -175,8 +175,6 @@ actor ManagerRole {
                     return nil
                 }
             },
-            // Allows what all managers know.
-            Task { [weak self] in await self?.followLevels() },
             // Tells nodes that look for managers in vain where they are.
             Task { [weak self] in await self?.callLostNodes() },
             // Compares the state in memory with what was written.
@@ -285,7 +283,6 @@ actor ManagerRole {
         // With an older state, the planners would take a node that has just joined for one that was removed.
         guard change.role == .leader, leadingTerm == nil, await raft.catchUp(asLeaderOf: change.term, on: time)
         else { return }
-        reconsiderCommands()
         await forgetFormerManagers(former)
         guard !isStopped else { return }
         leadingTerm = change.term

@@ -52,10 +52,7 @@ struct JoinHost: Sendable {
         }
         if let leader = try await otherLeader() {
             let hasSites = await manager.siteMap() != nil
-            // A leader of an earlier version takes no join from a manager.
-            if request.neighbour == nil || hasSites, channel.peer.role != .manager,
-                manager.members.level().level >= CommandLevel.addresses
-            {
+            if request.neighbour == nil || hasSites, channel.peer.role != .manager {
                 return try await relay(.request(request), from: channel, to: leader)
             }
             try await channel.send(json: JoinHostMessage.redirect(leader))
@@ -96,7 +93,7 @@ struct JoinHost: Sendable {
         // Until the node has stored the certificate, the state must go on saying that its last one has expired.
         guard case .ready? = try await channel.receive(json: JoinerMessage.self) else { return }
         let certificate = try Certificate(pem: Array(answer.certificate.utf8))
-        try await manager.note(certificate, roots: answer.roots ?? answer.rootCertificate, of: node)
+        try await manager.note(certificate, roots: answer.roots, of: node)
         try await channel.send(json: JoinHostMessage.complete)
     }
 

@@ -7,7 +7,7 @@ package import Platform
 /// object a frame.
 package enum JoinerMessage: Codable, Sendable {
     case request(JoinRequest)
-    /// In place of `request`, from a worker with a rejoin token. Managers know it from `CommandLevel.rejoinGrants` on.
+    /// In place of `request`, from a worker with a rejoin token.
     case rejoin(RejoinRequest)
     /// The answer is stored and, for a manager, its Raft member listens: it may be counted as a voter from now on.
     case ready
@@ -20,7 +20,7 @@ package enum JoinHostMessage: Codable, Sendable {
     case admitted(JoinAnswer)
     /// Only the leader admits: ask there.
     case redirect(ManagerEndpoint)
-    /// `isFinal` says that every manager would refuse it. Earlier releases leave that out.
+    /// `isFinal` says that every manager would refuse it.
     case refused(String, isFinal: Bool? = nil)
     /// The node is a full member.
     case complete
@@ -36,7 +36,7 @@ package struct JoinRequest: Codable, Sendable {
     package var advertiseAddress: String
     package var dataPathAddress: String
     package var availability: NodeAvailability
-    /// The IPv4 addresses of its host; nil from earlier versions.
+    /// The IPv4 addresses of its host; nil from a release that is too old to join.
     package var hostAddresses: [IPv4Address]?
     /// The ID of the manager that was asked, if it shares a private network with the node. That manager sets it.
     package var neighbour: String?
@@ -66,8 +66,8 @@ package struct JoinAnswer: Codable, Sendable {
     package var certificate: String
     /// PEM; the one that the token names.
     package var rootCertificate: String
-    /// PEM; all that are to be trusted, that one among them. Nil from managers of an earlier version: that one alone.
-    package var roots: String?
+    /// PEM; all that are to be trusted, that one among them.
+    package var roots: String
     package var dataPathPort: UInt16
     package var managers: [ManagerEndpoint]
     /// Nil while no node needs a tunnel. It has the addresses that the node is to announce.
@@ -80,8 +80,7 @@ package struct JoinAnswer: Codable, Sendable {
         guard let root = try authentication.roots(pem: [UInt8](rootCertificate.utf8)).first,
             Digest.base36(root.digest) == token.clusterDigest
         else { throw .untrusted("the join token is for another root certificate") }
-        var trusted: [Certificate] = [root]
-        if let roots { trusted = try authentication.roots(pem: [UInt8](roots.utf8)) }
+        let trusted: [Certificate] = try authentication.roots(pem: [UInt8](roots.utf8))
         let credentials = try NodeCredentials(
             key: key, certificate: Certificate(pem: [UInt8](certificate.utf8)), roots: trusted)
         guard credentials.issuer == root else {
@@ -94,10 +93,8 @@ package struct JoinAnswer: Codable, Sendable {
 extension JoinRequest {
     /// Whether the node shares a private network with the manager whose connection from it has this origin: no router has translated that.
     func isFromNeighbour(at origin: SocketAddress?) -> Bool {
-        // Earlier versions have no tunnels.
-        guard let hostAddresses else { return true }
         guard case .ipv4(let host, _)? = origin?.unmapped, let own = SocketAddress.parse(advertiseAddress)?.ipv4Host
         else { return false }
-        return !host.isPublic && !own.isPublic && (host == own || hostAddresses.contains(host))
+        return !host.isPublic && !own.isPublic && (host == own || hostAddresses?.contains(host) == true)
     }
 }

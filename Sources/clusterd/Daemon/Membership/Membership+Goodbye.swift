@@ -11,11 +11,7 @@ extension Membership {
         var failure: String? = "not connected to a leader"
         _ = try? await time.poll(every: Limits.goodbyeRetry, within: Limits.goodbye) {
             // A manager that was demoted a moment ago is on its way to the next leader.
-            guard let (leader, features) = await agent.leader(), leader.nodeID != identity.nodeID else { return false }
-            guard features.contains(.notices) else {
-                failure = "the leader runs an earlier version"
-                return true
-            }
+            guard let leader = await agent.leader(), leader.nodeID != identity.nodeID else { return false }
             do {
                 try await links.announceLeaving(to: leader)
                 failure = nil

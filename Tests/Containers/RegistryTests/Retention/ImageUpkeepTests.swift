@@ -42,7 +42,7 @@ import Testing
         }
     }
 
-    private func withBench(listsAllVersions: Bool = true, _ body: (Bench) async throws -> Void) async throws {
+    private func withBench(hasLeader: Bool = true, _ body: (Bench) async throws -> Void) async throws {
         let folder = try TemporaryDirectory("upkeep")
         let loop = try EventLoop(name: "upkeep")
         defer { loop.stop() }
@@ -55,21 +55,21 @@ import Testing
         // Images are stored with the machine's time, which must lie in this clock's past.
         let clock = HandClock(WallClock.now() + .seconds(3600))
         let upkeep = ImageUpkeep(
-            engine: engine, clock: clock, shrinkCache: { _ in 0 }, changed: {}, listsAllVersions: { listsAllVersions })
+            engine: engine, clock: clock, shrinkCache: { _ in 0 }, changed: {}, hasLeader: { hasLeader })
         try await body(Bench(engine: engine, upkeep: upkeep, clock: clock, archive: folder.file("root.tar")))
         withExtendedLifetime(folder) {}
     }
 
     @Test(arguments: [true, false])
-    func imagesOfDroppedVersionsAreRemovedUnlessTheyAreAUsers(leaderListsVersions: Bool) async throws {
-        try await withBench(listsAllVersions: leaderListsVersions) { bench in
+    func imagesOfDroppedVersionsAreRemovedUnlessTheyAreAUsers(hasLeader: Bool) async throws {
+        try await withBench(hasLeader: hasLeader) { bench in
             let old = [try await bench.store(.copied), try await bench.store(.pulled), try await bench.store(.built)]
             let users = [try await bench.store(nil), try await bench.store(.copied, as: "mine:1")]
             let (present, neverDeployed) = (try await bench.store(.copied), try await bench.store(.built))
             await bench.list(old + users + [present])
             #expect(await bench.has(old) == [true, true, true])
             await bench.list([present])
-            #expect(await bench.has(old) == old.map { _ in !leaderListsVersions })
+            #expect(await bench.has(old) == old.map { _ in !hasLeader })
             #expect(await bench.has(users + [present, neverDeployed]) == [true, true, true, true])
         }
     }

@@ -21,7 +21,7 @@ import Testing
                     try await Task.sleep(for: .seconds(3_600))
                     throw CancellationError()
                 },
-                find: { leader.withLock { $0 }.map { (ManagerEndpoint(nodeID: $0, address: "192.0.2.1:2377"), []) } }))
+                find: { leader.withLock { $0 }.map { ManagerEndpoint(nodeID: $0, address: "192.0.2.1:2377") } }))
         let error = await #expect(throws: HTTPError.self) { try await links.askLeader(HTTPRequest(.get, "/")) }
         #expect(error?.status == .serviceUnavailable)
     }

@@ -32,19 +32,6 @@ import Testing
         #expect(try JSONDecoder().decode(PackedNames.self, from: json).state == Self.state)
     }
 
-    @Test func aResolverGetsTheFormThatItKnows() {
-        let request = ResolverRequest.setNames(Self.state, session: "s")
-        guard case .setNames = request.fit(for: .init(major: 1, minor: 0, pid: 1)) else {
-            Issue.record("a resolver of an earlier version does not know packed names")
-            return
-        }
-        guard case .setPackedNames(let names, "s") = request.fit(for: .init(major: 1, minor: 1, pid: 1)) else {
-            Issue.record("a resolver of this version gets the long form")
-            return
-        }
-        #expect(names.state == Self.state)
-    }
-
     @Test func damagedNamesAreRefused() async throws {
         #expect(throws: ResolverError.self) { try PackedNames.unpack([]) }
         #expect(throws: ResolverError.self) { try PackedNames.unpack(PackedNames.pack(Self.state) + [0]) }

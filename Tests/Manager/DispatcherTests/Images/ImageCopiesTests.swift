@@ -58,7 +58,7 @@ import Testing
             let part = HeldImage(digest: "amd64", origins: ["web@list"], id: "id", names: [], size: 1, storedAt: .zero)
             directory.apply(ImageReport(isWhole: true, images: [part]), from: node)
         }
-        let plan = ImageCopies(of: [Self.service("web:1@list")]).plan(directory, on: Self.nodes, keepers: Self.nodes)
+        let plan = ImageCopies(of: [Self.service("web:1@list")]).plan(directory, on: Self.nodes)
         #expect(plan.values.count { $0.contains(ServiceImage(digest: "list", name: "web:1", isPushed: true)) } == 3)
     }
 

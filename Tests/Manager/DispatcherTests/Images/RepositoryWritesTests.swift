@@ -89,9 +89,9 @@ import Testing
             ),
             from: "b")
         #expect(directory.holders(of: "part") == ["a", "b"])
-        let plan = copies.plan(directory, on: ["a", "b", "c", "d", "old"], keepers: ["a", "b", "c", "d"])
+        let plan = copies.plan(directory, on: ["a", "b", "c", "d"])
         let kept = ServiceImage(digest: "list", name: "app", isPushed: true)
-        #expect(plan.values.count { $0 == [kept] } == 3 && plan["a"] == [kept] && plan["old"] == [])
+        #expect(plan.values.count { $0 == [kept] } == 3 && plan["a"] == [kept])
     }
 
     @Test func pushedImageIsKnownBeforeItsNodeReportsIt() {

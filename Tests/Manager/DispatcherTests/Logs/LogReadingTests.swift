@@ -17,13 +17,11 @@ import Testing
         let manager: Manager
 
         /// An agent that has registered, and that took its assignments too unless they are left.
-        func agent(
-            _ nodeID: String, takesAssignments: Bool = true, features: DispatchFeatures? = nil
-        ) async -> TestLink {
+        func agent(_ nodeID: String, takesAssignments: Bool = true) async -> TestLink {
             let link = TestLink()
             // Ends with the link, which the manager closes at the end of its term.
             Task { await manager.serve(link, nodeID: nodeID) }
-            link.register(nodeID, features: features)
+            link.register(nodeID)
             _ = await link.session()
             if takesAssignments { _ = await link.assignments() }
             return link
@@ -53,6 +51,12 @@ import Testing
         try await body(Bench(cluster: cluster, manager: manager))
     }
 
+    /// An agent's message with lines of one task.
+    private func batch(of subscription: String, _ entries: [LogEntry]) -> AgentMessage {
+        let lines: [LogBatch.Line] = entries.map { .init(timestamp: $0.timestamp, stream: $0.stream, bytes: $0.bytes) }
+        return .logBatch(LogBatch(subscription: subscription, taskID: entries[0].taskID, lines: lines))
+    }
+
     private func entry(_ text: String, _ task: String, _ node: String, at second: Int64 = 0) -> LogEntry {
         LogEntry(
             timestamp: start + .seconds(second), stream: .stdout, taskID: task, nodeID: node, bytes: Array(text.utf8))
@@ -67,7 +71,7 @@ import Testing
             let agent = await bench.agent("n1")
             var lines = bench.read(LogOptions(follow: true), task: "t1").makeAsyncIterator()
             let subscription = try #require(await agent.subscription())
-            agent.say(.logEntries(subscription: subscription.id, [entry("a", "t1", "n1")]))
+            agent.say(batch(of: subscription.id, [entry("a", "t1", "n1")]))
             #expect(text(try await lines.next()) == "a")
             try await bench.cluster.write { tx in
                 try tx.put(AccessToken(id: "gone", createdAt: start, name: "x", hash: "", policy: .init(rules: [])))
@@ -85,18 +89,18 @@ import Testing
             let two = try #require(await second.subscription())
             #expect(one.taskIDs == ["t1"] && two.taskIDs == ["t2"])
             #expect(one.options.tail == 7)
-            first.say(.logEntries(subscription: one.id, [entry("a", "t1", "n1")]))
-            #expect(text(try await lines.next()) == "a")
+            first.say(batch(of: one.id, [entry("a", "t1", "n1")]))
             first.say(.logEnd(subscription: one.id, error: nil))
             // What was not asked of a node is not taken from it.
-            first.say(.logEntries(subscription: two.id, [entry("forged", "t2", "n1")]))
+            first.say(batch(of: two.id, [entry("forged", "t2", "n1")]))
             first.say(.logEnd(subscription: two.id, error: nil))
             first.say(.heartbeat(sessionID: "any"))
             await first.untilClosed()
-            second.say(.logEntries(subscription: two.id, [entry("b", "t2", "n2")]))
+            second.say(batch(of: two.id, [entry("b", "t2", "n2", at: 1)]))
             second.say(.logEnd(subscription: two.id, error: nil))
-            #expect(text(try await lines.next()) == "b")
-            #expect(try await lines.next() == nil)
+            var seen: String = ""
+            while let entries = try await lines.next() { seen += text(entries) }
+            #expect(seen == "ab")
         }
     }
 
@@ -119,13 +123,16 @@ import Testing
             let (first, second) = (await bench.agent("n1"), await bench.agent("n2"))
             var lines = bench.read(LogOptions(follow: true)).makeAsyncIterator()
             let one = try #require(await first.subscription())
-            _ = try #require(await second.subscription())
+            let two = try #require(await second.subscription())
+            // An empty batch ends the past lines, which are sorted.
+            first.say(.logBatch(LogBatch(subscription: one.id, taskID: "t1", lines: [])))
+            second.say(.logBatch(LogBatch(subscription: two.id, taskID: "t2", lines: [])))
             try await bench.cluster.addTask("t3", node: "n2", state: .assigned)
             try await bench.cluster.change(ClusterTask.self, "t3") { $0.slot = 3 }
             second.report("t3", .accepted)
             let three = try #require(await second.subscription())
             #expect(three.taskIDs == ["t3"])
-            second.say(.logEntries(subscription: three.id, [entry("c", "t3", "n2")]))
+            second.say(batch(of: three.id, [entry("c", "t3", "n2")]))
             #expect(text(try await lines.next()) == "c")
             first.say(.logEnd(subscription: one.id, error: nil))
             try await bench.cluster.write { $0.delete(Service.self, "web") }
@@ -138,7 +145,7 @@ import Testing
             let first = await bench.agent("n1")
             var lines = bench.read(LogOptions(follow: true, tail: 5), task: "t1").makeAsyncIterator()
             let one = try #require(await first.subscription())
-            first.say(.logEntries(subscription: one.id, [entry("a", "t1", "n1", at: 9)]))
+            first.say(batch(of: one.id, [entry("a", "t1", "n1", at: 9)]))
             #expect(text(try await lines.next()) == "a")
             first.close()
             #expect(text(try await lines.next()).contains("node n1 is not available"))
@@ -146,7 +153,7 @@ import Testing
             let next = try #require(await again.subscription())
             #expect(next.options.since == start + .seconds(9))
             #expect(next.options.tail == nil)
-            again.say(.logEntries(subscription: next.id, [entry("b", "t1", "n1", at: 10)]))
+            again.say(batch(of: next.id, [entry("b", "t1", "n1", at: 10)]))
             again.say(.logEnd(subscription: next.id, error: nil))
             #expect(text(try await lines.next()) == "b")
             #expect(try await lines.next() == nil)
@@ -160,14 +167,14 @@ import Testing
             var lines = bench.read(LogOptions(follow: true), task: "t1").makeAsyncIterator()
             let one = try #require(await first.subscription())
             first.say(
-                .logEntries(subscription: one.id, [entry("a", "t1", "n1", at: 9), entry("a", "t1", "n1", at: 9)]))
+                batch(of: one.id, [entry("a", "t1", "n1", at: 9), entry("a", "t1", "n1", at: 9)]))
             #expect(text(try await lines.next()) == "aa")
             first.close()
             _ = try await lines.next()
             let again = await bench.agent("n1", takesAssignments: false)
             let next = try #require(await again.subscription())
             let all = ["a", "a", "b"].map { entry($0, "t1", "n1", at: 9) } + [entry("c", "t1", "n1", at: 10)]
-            again.say(.logEntries(subscription: next.id, all))
+            again.say(batch(of: next.id, all))
             again.say(.logEnd(subscription: next.id, error: nil))
             #expect(text(try await lines.next()) == "bc")
         }
@@ -223,7 +230,7 @@ import Testing
     /// `service logs | less` lost lines, and ended with "unexpected EOF".
     @Test func anAgentSendsWhatTheReaderTakesAndNoMore() async throws {
         try await withManager { bench in
-            let agent = await bench.agent("n1", features: .current)
+            let agent = await bench.agent("n1")
             var lines = bench.read(task: "t1").makeAsyncIterator()
             let one = try #require(await agent.subscription())
             let window = try #require(one.window)
@@ -255,11 +262,11 @@ import Testing
 
     @Test func aReaderWhoStopsReadingEndsTheReading() async throws {
         try await withManager { bench in
-            let agent = await bench.agent("n1", features: .current)
+            let agent = await bench.agent("n1")
             do {
                 var lines = bench.read(LogOptions(follow: true), task: "t1").makeAsyncIterator()
                 let one = try #require(await agent.subscription())
-                agent.say(.logEntries(subscription: one.id, [entry("a", "t1", "n1")]))
+                agent.say(batch(of: one.id, [entry("a", "t1", "n1")]))
                 #expect(text(try await lines.next()) == "a")
             }
             #expect(await agent.hear { if case .logCancel(let id) = $0 { id } else { nil } } != nil)
@@ -310,38 +317,5 @@ import Testing
         #expect(text(try await lines.next()).contains("the disk is gone"))
         #expect(try await lines.next() == nil)
         await running.value
-    }
-
-    @Test func slowReaderOfAnOldAgentIsDisconnected() async throws {
-        let cluster = try await TestCluster()
-        try await cluster.addNode("n1")
-        try await cluster.addTask("t1", node: "n1")
-        let broker = LogBroker()
-        let dispatcher = Dispatcher(
-            store: cluster.store, proposer: cluster.proposer, clock: cluster.time, members: cluster.members,
-            logs: broker)
-        let link = TestLink()
-        let serving = Task { try await dispatcher.serve(link, nodeID: "n1") }
-        link.register("n1")
-        try await eventually { await dispatcher.connection(of: "n1") != nil }
-        let reading = LogReading(
-            of: LogSubject(serviceID: "web", taskID: "t1"), LogOptions(), store: cluster.store, broker: broker,
-            now: { [time = cluster.time] in time.wall }, limit: 3)
-        let running = Task { await reading.run { dispatcher } }
-        let one = try #require(await link.subscription())
-        let lines = reading.lines()
-        for number in Int64(0)..<9 {
-            broker.deliver([entry("\(number)", "t1", "n1", at: number)], to: one.id, from: "n1")
-        }
-        var seen: [String] = []
-        await #expect(throws: LogError.readerTooSlow) {
-            for try await entries in lines { seen.append(text(entries)) }
-        }
-        #expect(seen == ["0", "1", "2"])
-        running.cancel()
-        await running.value
-        #expect(broker.count == 0)
-        link.close()
-        _ = try? await serving.value
     }
 }

@@ -34,15 +34,15 @@ import Testing
     @Test func tableGoesOnlyToNodesThatAnnounceAProxy() async throws {
         try await withDispatcher { cluster, dispatcher in
             try await cluster.change(Service.self, "web") { $0.spec.labels = ["martlet.route": "a.test:80"] }
-            let (new, old) = (connect(dispatcher, "n1"), connect(dispatcher, "n2"))
-            old.register("n2", address: "192.0.2.2", features: DispatchFeatures.current.subtracting(.routes))
-            let session = try #require(await old.session())
-            new.register("n1", features: DispatchFeatures.current.union(.proxy))
+            let (proxy, plain) = (connect(dispatcher, "n1"), connect(dispatcher, "n2"))
+            plain.register("n2", address: "192.0.2.2")
+            let session = try #require(await plain.session())
+            proxy.register("n1", abilities: [.haproxy])
             var table = ProxyTable()
-            table.apply(try #require(await new.hear { if case .proxy(let changes) = $0 { changes } else { nil } }))
+            table.apply(try #require(await proxy.hear { if case .proxy(let changes) = $0 { changes } else { nil } }))
             #expect(Array(table.routes.keys) == ["a.test"])
-            old.say(.heartbeat(sessionID: session.id))
-            let gotTable = await old.hear { message -> Bool? in
+            plain.say(.heartbeat(sessionID: session.id))
+            let gotTable = await plain.hear { message -> Bool? in
                 if case .proxy = message { true } else if case .heartbeat = message { false } else { nil }
             }
             #expect(gotTable == false)

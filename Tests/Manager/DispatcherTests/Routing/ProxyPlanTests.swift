@@ -32,7 +32,6 @@ import Testing
         for node in ["node1", "node2"] {
             try world.change(Node.self, node) { $0.abilities?.append(.haproxy) }
         }
-        try world.change(Node.self, "node4") { $0.features = DispatchFeatures.current.subtracting(.routes) }
         #expect(AssignmentPlan(world.snapshot).proxies.nodeIDs.isEmpty)
         try world.route("web", "a.test:80")
         try world.commit { transaction in
@@ -42,7 +41,6 @@ import Testing
         }
         let plan = AssignmentPlan(world.snapshot).proxies
         #expect(plan.nodeIDs == ["node1"] && plan.nodes.lacking == ["node3", "node4"])
-        #expect(AssignmentPlan(world.snapshot, plansRoutes: false).proxies.table.routes.isEmpty)
     }
 
     @Test func canaryIsMarkedAndGetsNoRequestsFromTheStartOfItsRollback() throws {

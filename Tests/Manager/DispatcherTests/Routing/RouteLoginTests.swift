@@ -71,20 +71,6 @@ import Testing
         #expect(table.routes.keys.filter { $0.contains(".martlet") } == ["a.x.test/.martlet"])
     }
 
-    @Test mutating func nodeOfAnEarlierVersionClosesWhatItCannotProtect() throws {
-        try world.route("auth", "auth.test:80")
-        try world.route("web", "a.test:80", labels: login)
-        try world.route("app", "b.test:80", labels: ["martlet.route.forward-auth": "http://auth/"])
-        try world.route("ssh", "2222:22/tcp")
-        var node = ProxyTable()
-        for changes in table.changes(since: nil) { node.apply(changes.forLevelZero) }
-        #expect(
-            node.routes.filter { $0.value.route.problem == nil }.keys.sorted() == [
-                "a.test/.martlet", "auth.test", "cluster.test",
-            ])
-        #expect(node.routes["a.test"] != nil && node.routes["b.test"] != nil)
-    }
-
     @Test(
         arguments: [
             (nil, nil, false, true), ("red", "red", true, true), (nil, "red", false, false),

@@ -21,20 +21,17 @@ import Testing
         return cluster
     }
 
-    @Test func onlyCurrentAgentsOfALargeClusterAreToldToStandBy() {
+    @Test func onlyAgentsOfALargeClusterAreToldToStandBy() {
         let managers = ["m1", "m2"].map { ManagerEndpoint(nodeID: $0, address: "192.0.2.9:2377") }
         let large = DispatchLimits.nodesWithoutStandby + 1
-        var released = AssignmentDelivery(features: .current)
-        #expect(released.standby(at: managers, nodeCount: large) == nil)
-        var current = AssignmentDelivery(features: .current, level: DispatchLevel.current)
+        var current = AssignmentDelivery(abilities: [])
         #expect(current.standby(at: managers, nodeCount: large - 1) == nil)
         #expect(current.standby(at: managers, nodeCount: large) == .standBy(managers))
         #expect(current.standby(at: managers, nodeCount: large) == nil)
         #expect(current.standby(at: [managers[0]], nodeCount: large) == .standBy([managers[0]]))
     }
 
-    /// An agent of an earlier version would open the port to everybody.
-    @Test func onlyAgentsThatCanKeepAPortLocalAreToldOfIt() async throws {
+    @Test func localPortIsMarkedAsLocal() async throws {
         let cluster = try await cluster()
         let port = { PortConfig(transport: .tcp, targetPort: 80, publishedPort: $0, publishMode: .ingress) }
         try await cluster.change(Service.self, "web") { service in
@@ -42,18 +39,13 @@ import Testing
             service.spec.labels = [PortAddresses.localLabel: "5432"]
         }
         let plan = AssignmentPlan(cluster.snapshot)
-        for (features, ports) in [
-            (DispatchFeatures.current, [5432, 8080]), (DispatchFeatures.current.subtracting(.localPorts), [8080]),
-        ] as [(DispatchFeatures, [UInt16])] {
-            var agent = Agent("n1", features: features)
-            try agent.hear(plan)
-            #expect(agent.networks.publishedPorts.map(\.port) == ports)
-            #expect(agent.networks.publishedPorts.allSatisfy { ($0.isLocal == true) == ($0.port == 5432) })
-        }
+        var agent = Agent("n1")
+        try agent.hear(plan)
+        #expect(agent.networks.publishedPorts.map(\.port) == [5432, 8080])
+        #expect(agent.networks.publishedPorts.allSatisfy { ($0.isLocal == true) == ($0.port == 5432) })
     }
 
-    @Test(arguments: [(0, [8080]), (DispatchLevel.portAddresses, [5432, 8080])])
-    func onlyAgentsThatKnowAddressesAreToldOfPortsWithThem(level: Int, ports: [UInt16]) async throws {
+    @Test func portWithAddressesIsSentAndTheSitesAreSentOnce() async throws {
         let cluster = try await cluster()
         let port = { PortConfig(transport: .tcp, targetPort: 80, publishedPort: $0, publishMode: .ingress) }
         try await cluster.change(Service.self, "web") { service in
@@ -61,11 +53,10 @@ import Testing
             service.spec.labels = [PortAddresses.label: "192.0.2.1:5432"]
         }
         let plan = AssignmentPlan(cluster.snapshot)
-        var agent = Agent("n1", features: .current)
-        agent.delivery = AssignmentDelivery(features: .current, level: level)
+        var agent = Agent("n1")
         try agent.hear(plan)
-        #expect(agent.networks.publishedPorts.map(\.port) == ports)
-        #expect(agent.delivery.sites(in: plan).count == level)
+        #expect(agent.networks.publishedPorts.map(\.port) == [5432, 8080])
+        #expect(agent.delivery.sites(in: plan).count == 1)
         #expect(agent.delivery.sites(in: plan).isEmpty)
     }
 
@@ -76,29 +67,26 @@ import Testing
                 PortConfig(transport: .tcp, targetPort: 80, publishedPort: 8080, publishMode: .ingress)
             ]
         }
-        var (old, new) = (Agent("n1", features: .current.subtracting(.policies)), Agent("n1"))
+        var (lacking, able) = (Agent("n1", abilities: [.ipv6]), Agent("n1"))
         let first = AssignmentPlan(cluster.snapshot)
         try await cluster.change(Service.self, "web") { $0.spec.labels = ["martlet.allow.from": "none"] }
         let second = AssignmentPlan(cluster.snapshot, after: first)
         #expect(second.hasUrgentNews(since: first) && second.nodesWithOtherNetworks(than: first) == .all)
         for plan in [first, second] {
-            try old.hear(plan)
-            try new.hear(plan)
+            try lacking.hear(plan)
+            try able.hear(plan)
         }
-        #expect(old.networks.policies == nil && old.networks.publishedPorts.isEmpty)
-        #expect(new.networks.policies?.services.first?.isRestricted == true && new.networks.publishedPorts.count == 1)
+        #expect(lacking.networks.policies == nil && lacking.networks.publishedPorts.isEmpty)
+        #expect(able.networks.policies?.services.first?.isRestricted == true && able.networks.publishedPorts.count == 1)
     }
 
-    /// An agent of an earlier version would send its packets in clear text.
-    @Test func onlyAgentsThatEncryptAreToldOfAnEncryptedNetwork() async throws {
+    @Test func encryptedNetworkFollowsTheKeysAndAddressesOfItsPeers() async throws {
         let cluster = try await cluster()
         try await cluster.change(Network.self, "app") { $0.options = ["encrypted": ""] }
         try await cluster.change(Node.self, "n2") { $0.description.tunnelEnd = TunnelEnd(publicKey: "k2", port: 1) }
-        var (old, new) = (Agent("n1", features: .current.subtracting(.encryption)), Agent("n1"))
-        try old.hear(AssignmentPlan(cluster.snapshot))
-        #expect(old.networks.networks.filter { !$0.isIngress }.isEmpty)
-        try new.hear(AssignmentPlan(cluster.snapshot))
-        func app() -> OverlayNetwork? { new.networks.networks.first { $0.id == "app" } }
+        var able = Agent("n1")
+        try able.hear(AssignmentPlan(cluster.snapshot))
+        func app() -> OverlayNetwork? { able.networks.networks.first { $0.id == "app" } }
         #expect(app()?.isEncrypted == true && app()?.deviceVNI == 5000)
         #expect(app()?.encryptedPeers?.map(\.nodeID) == ["n2"])
 
@@ -107,23 +95,23 @@ import Testing
             node.description.tunnelEnd = TunnelEnd(publicKey: "k3", port: 2)
             node.dataPathAddress = "192.0.2.3"
         }
-        try new.hear(AssignmentPlan(cluster.snapshot))
+        try able.hear(AssignmentPlan(cluster.snapshot))
         let peer = try #require(app()?.encryptedPeers?.first)
         #expect(peer.end == TunnelEnd(publicKey: "k3", port: 2) && peer.address == IPv4Address(192, 0, 2, 3))
     }
 
-    /// Containers of an earlier version would have IPv4 only.
+    /// Containers on other hosts would have IPv4 only.
     @Test func onlyAgentsWithIPv6AreToldOfANetworkThatHasIt() async throws {
         let cluster = try await cluster()
         try await cluster.change(Network.self, "app") { network in
             network.enableIPv6 = true
             network.ipam.config?.append(.init(subnet: "fd00:1::/64", gateway: "fd00:1::1"))
         }
-        var (old, new) = (Agent("n1", features: .current.subtracting(.ipv6)), Agent("n1"))
-        try old.hear(AssignmentPlan(cluster.snapshot))
-        #expect(old.networks.networks.filter { !$0.isIngress }.isEmpty)
-        try new.hear(AssignmentPlan(cluster.snapshot))
-        let app = try #require(new.networks.networks.first(where: { $0.id == "app" }))
+        var (lacking, able) = (Agent("n1", abilities: [.bridgeFiltering]), Agent("n1"))
+        try lacking.hear(AssignmentPlan(cluster.snapshot))
+        #expect(lacking.networks.networks.filter { !$0.isIngress }.isEmpty)
+        try able.hear(AssignmentPlan(cluster.snapshot))
+        let app = try #require(able.networks.networks.first(where: { $0.id == "app" }))
         #expect("\(app.subnet)" == "10.1.0.0/24" && app.ipv6Subnet == IPv6Prefix("fd00:1::/64"))
     }
 
@@ -135,9 +123,9 @@ import Testing
         var networks = NetworkState()
         var sequence: UInt64 = 0
 
-        init(_ nodeID: String, features: DispatchFeatures = .current) {
+        init(_ nodeID: String, abilities: [HostAbility] = TestCluster.abilities) {
             self.nodeID = nodeID
-            delivery = AssignmentDelivery(features: features)
+            delivery = AssignmentDelivery(abilities: abilities)
         }
 
         /// Takes what comes next; returns the messages, or nil if there is nothing to send now.
@@ -153,7 +141,6 @@ import Testing
                 case .assignmentChanges(let changes):
                     #expect(changes.sequence == sequence + 1)
                     sequence = changes.sequence
-                    if let state = changes.networkState { networks = state }
                     if let changes = changes.unpacked.networkChanges {
                         networks = try #require(networks.applying(changes))
                     }
@@ -170,25 +157,6 @@ import Testing
     private func changes(_ messages: [ManagerMessage]?) -> AssignmentChanges? {
         guard case .assignmentChanges(let changes)? = messages?.last else { return nil }
         return changes.unpacked
-    }
-
-    /// The release e1f7ec4 knows images by their names and IDs only.
-    @Test func anAgentThatDoesNotKnowDigestsHearsTheNameOfTheImage() async throws {
-        let cluster = try await cluster()
-        let digest = "sha256:" + String(repeating: "a", count: 64)
-        for (image, former) in [
-            ("bb:1@\(digest)", "bb:1"), ("localhost:5000/bb:1@\(digest)", "localhost:5000/bb:1"),
-            ("0123456789ab@\(digest)", "0123456789ab"), ("bb@\(digest)", "bb@\(digest)"), ("bb:1", "bb:1"),
-        ] {
-            try await cluster.change(ClusterTask.self, "t1") { $0.spec.containerSpec = ContainerSpec(image: image) }
-            var (old, new) = (
-                Agent("n1", features: [.networkChanges]), Agent("n1", features: [.networkChanges, .images])
-            )
-            try old.hear(AssignmentPlan(cluster.snapshot))
-            try new.hear(AssignmentPlan(cluster.snapshot))
-            #expect(old.tasks["t1"]?.spec.containerSpec?.image == former)
-            #expect(new.tasks["t1"]?.spec.containerSpec?.image == image)
-        }
     }
 
     @Test func aStatusIsTheAgentsOwnWordAndSendsNothing() async throws {
@@ -209,24 +177,11 @@ import Testing
         #expect(first.sequence == 2)
         #expect(first.updatedTasks.map(\.id) == ["t5"])
         #expect(first.removedTasks == ["t1"])
-        #expect(first.networkState == nil)
         #expect(first.networkChanges?.removedNetworks == ["app"])
         try await cluster.change(ClusterTask.self, "t5") { $0.desiredState = .shutdown }
         let second = try #require(changes(try agent.hear(AssignmentPlan(cluster.snapshot))))
         #expect(second.updatedTasks.map(\.desiredState) == [.shutdown])
-        #expect(second.networkState == nil && second.networkChanges == nil)
-    }
-
-    @Test func anAgentOfAnEarlierVersionGetsWholeNetworkStates() async throws {
-        let cluster = try await cluster()
-        var agent = Agent("n1", features: [])
-        try agent.hear(AssignmentPlan(cluster.snapshot))
-        try await cluster.change(ClusterTask.self, "t1") { $0.desiredState = .shutdown }
-        let plan = AssignmentPlan(cluster.snapshot)
-        let changes = try #require(changes(try agent.hear(plan)))
-        #expect(changes.networkChanges == nil)
-        #expect(changes.networkState == plan.assignment(of: "n1").networks.state)
-        #expect(agent.delivery.hasApplied(plan.revision), "it never says what it applied")
+        #expect(second.networkChanges == nil)
     }
 
     // MARK: What can wait
@@ -348,7 +303,7 @@ import Testing
         try agent.hear(AssignmentPlan(cluster.snapshot))
         try await cluster.change(ClusterTask.self, "t2") { $0.status.state = .running }
         try await cluster.write { $0.delete(ClusterTask.self, "t3") }
-        agent.delivery = AssignmentDelivery(features: .current, held: agent.networks.endpointDigests)
+        agent.delivery = AssignmentDelivery(abilities: TestCluster.abilities, held: agent.networks.endpointDigests)
         let plan = AssignmentPlan(cluster.snapshot)
         var sent: [String] = []
         for case .assignments(let set) in try agent.hear(plan) ?? [] {
@@ -409,19 +364,15 @@ import Testing
         for message in first + second {
             #expect(try JSON.encode(message).count < DispatchLimits.taskBytesPerMessage + 2 << 20)
         }
-        // An earlier version would stop what is not in the first message.
-        var earlier = Agent("n1", features: [])
-        #expect(try earlier.hear(AssignmentPlan(cluster.snapshot))?.count == 1)
-        #expect(earlier.tasks.count == ids.count + 1)
     }
 
     // MARK: All of it together
 
-    @Test(arguments: [DispatchFeatures.current, [.networkChanges], []], 1...4 as ClosedRange<UInt64>)
-    func whateverHappensAnAgentEndsUpWithItsAssignment(_ features: DispatchFeatures, _ seed: UInt64) async throws {
+    @Test(arguments: 1...4 as ClosedRange<UInt64>)
+    func whateverHappensAnAgentEndsUpWithItsAssignment(_ seed: UInt64) async throws {
         let cluster = try await cluster()
         var random = SeededRandom(seed: seed)
-        var agents = ["n1", "n2"].map { Agent($0, features: features) }
+        var agents = ["n1", "n2"].map { Agent($0) }
         var plan = AssignmentPlan(cluster.snapshot)
         var now: Duration = .zero
         let states: [TaskState] = [.assigned, .starting, .running, .running, .failed]
@@ -447,7 +398,7 @@ import Testing
             for index in agents.indices where random.chance(60) {
                 if random.chance(5) {
                     agents[index].delivery = AssignmentDelivery(
-                        features: features, held: agents[index].networks.endpointDigests)
+                        abilities: TestCluster.abilities, held: agents[index].networks.endpointDigests)
                 }
                 agents[index].delivery.resume()
                 try agents[index].hear(plan, at: now)

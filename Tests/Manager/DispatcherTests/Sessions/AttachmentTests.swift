@@ -26,8 +26,6 @@ import Testing
         try await cluster.addNetwork("app", subnet: "10.1.0.0/24", vni: 5000)
         try await cluster.addNetwork("closed", subnet: "10.2.0.0/24", vni: 5001)
         try await cluster.change(Network.self, "app") { $0.attachable = true }
-        try await cluster.addNetwork("safe", subnet: "10.3.0.0/24", vni: 5002)
-        try await cluster.change(Network.self, "safe") { ($0.attachable, $0.options) = (true, ["encrypted": ""]) }
         let dispatcher = Dispatcher(
             store: cluster.store, proposer: cluster.proposer, clock: cluster.time, members: cluster.members,
             logs: LogBroker())
@@ -35,7 +33,7 @@ import Testing
             group.addTask { await dispatcher.run() }
             let link = TestLink()
             group.addTask { try? await dispatcher.serve(link, nodeID: "n1") }
-            link.register("n1")
+            link.register("n1", abilities: [.bridgeFiltering])
             _ = try #require(await link.assignments())
             try await body(cluster, link)
             group.cancelAll()
@@ -51,7 +49,6 @@ import Testing
 
     @Test func containerGetsAddressAndNamesUntilItEnds() async throws {
         try await withCluster { cluster, link in
-            cluster.members.set(level: CommandLevel.attachments)
             link.say(.attach(Self.request(on: "app")))
             while cluster.state(of: "a1") == nil { try await Task.sleep(for: .milliseconds(5)) }
             var reconciler = Reconciler()
@@ -77,7 +74,6 @@ import Testing
 
     @Test func containerGetsTheAddressThatItsUserChose() async throws {
         try await withCluster { cluster, link in
-            cluster.members.set(level: CommandLevel.workloads)
             var request = Self.request(on: "app")
             request.spec.attachment?.addresses = ["app": "10.1.0.77"]
             link.say(.attach(request))
@@ -111,7 +107,6 @@ import Testing
 
     @Test func renamedContainerIsFoundByItsNewName() async throws {
         try await withCluster { cluster, link in
-            cluster.members.set(level: CommandLevel.attachments)
             link.say(.attach(Self.request(on: "app")))
             while cluster.state(of: "a1") == nil { try await Task.sleep(for: .milliseconds(5)) }
             var reconciler = Reconciler()
@@ -134,7 +129,6 @@ import Testing
 
     @Test func containerOfANodeWithoutIPv6JoinsNoNetworkThatHasIt() async throws {
         try await withCluster { cluster, link in
-            cluster.members.set(level: CommandLevel.attachments)
             try await cluster.change(Network.self, "app") { $0.enableIPv6 = true }
             link.say(.attach(Self.request(on: "app")))
             let reason = await link.hear { message -> String? in
@@ -146,7 +140,6 @@ import Testing
 
     @Test func placesOfRemovedNodesAreGivenBack() async throws {
         try await withCluster { cluster, link in
-            cluster.members.set(level: CommandLevel.attachments)
             link.say(.attach(Self.request(on: "app")))
             while cluster.state(of: "a1") == nil { try await Task.sleep(for: .milliseconds(5)) }
             try await cluster.write { $0.delete(Node.self, "n1") }
@@ -158,14 +151,10 @@ import Testing
 
     @Test(
         arguments: [
-            ("closed", CommandLevel.attachments, "not manually attachable"),
-            ("none", CommandLevel.attachments, "network none not found"),
-            ("safe", CommandLevel.attachments, "is encrypted"),
-            ("app", CommandLevel.attachments - 1, "Upgrade clusterd"),
+            ("closed", "not manually attachable"), ("none", "network none not found"),
         ])
-    func otherRequestsAreRefused(network: String, level: Int, words: String) async throws {
+    func otherRequestsAreRefused(network: String, words: String) async throws {
         try await withCluster { cluster, link in
-            cluster.members.set(level: level)
             link.say(.attach(Self.request(on: network)))
             let reason = await link.hear { message -> String? in
                 if case .attachmentRefused("a1", let reason) = message { reason } else { nil }

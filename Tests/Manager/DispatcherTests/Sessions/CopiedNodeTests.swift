@@ -11,8 +11,8 @@ import Testing
 @Suite(.timeLimit(.minutes(15))) struct CopiedNodeTests: RunningDispatcherTests {
     private func register(_ dispatcher: Dispatcher, at address: String, after session: Session? = nil) -> TestLink {
         var registration = Registration(
-            description: TestCluster.description("n1"), dataPathAddress: address, statuses: [], features: .current)
-        (registration.level, registration.formerSession) = (DispatchLevel.copies, session?.id)
+            description: TestCluster.description("n1"), dataPathAddress: address, statuses: [])
+        registration.formerSession = session?.id
         let link = connect(dispatcher, "n1")
         link.say(.register(registration))
         return link

@@ -22,7 +22,7 @@ import Testing
 
     private func join(_ dispatcher: Dispatcher, _ nodeID: String, with images: [HeldImage]) async throws -> Agent {
         let link = connect(dispatcher, nodeID)
-        link.register(nodeID, features: .current)
+        link.register(nodeID)
         let session = try #require(await link.session())
         link.say(.images(ImageReport(isWhole: true, images: images)))
         await link.beat(session)
@@ -65,16 +65,6 @@ import Testing
             }
             await lookup
             #expect(try #require(end.withLock { $0 }) - begin >= .seconds(2))
-        }
-    }
-
-    @Test func aNodeWhoseVersionReportsNoImagesIsNotAwaited() async throws {
-        try await withDispatcher { cluster, dispatcher in
-            let link = connect(dispatcher, "n1")
-            link.register("n1", features: [.networkChanges])
-            let session = try #require(await link.session())
-            await link.beat(session)
-            #expect(dispatcher.images.awaitedNodes(in: cluster.snapshot) == ["n2"])
         }
     }
 

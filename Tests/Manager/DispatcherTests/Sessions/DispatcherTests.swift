@@ -85,11 +85,11 @@ import Testing
             let link = connect(dispatcher, "n1")
             link.register("n1", address: "192.0.2.77", cluster: "192.0.2.77:2377", problem: "it has moved")
             _ = try #require(await link.session())
-            var known: String?
-            while known != "192.0.2.77", let changes = await other.changes() {
-                known = tunnel(changes.networkState) ?? known
+            var state: NetworkState? = set.networkState
+            while tunnel(state) != "192.0.2.77", let changes = await other.changes() {
+                if let news = changes.unpacked.networkChanges { state = state?.applying(news) }
             }
-            #expect(known == "192.0.2.77")
+            #expect(tunnel(state) == "192.0.2.77")
             let node = try #require(cluster.snapshot.get(Node.self, "n1"))
             #expect(node.status.address == "192.0.2.77" && node.problem == "it has moved")
         }
@@ -100,7 +100,7 @@ import Testing
             let node = { cluster.snapshot.get(Node.self, "n1") }
             let link = connect(dispatcher, "n1")
             link.register("n1")
-            #expect(await link.session()?.features?.contains(.hostShutdown) == true)
+            _ = try #require(await link.session())
             link.register("n1", isShuttingDown: true)
             _ = try #require(await link.session(), "the node waits for this confirmation")
             #expect(node()?.isDrained == true)
@@ -113,21 +113,13 @@ import Testing
         }
     }
 
-    /// The release e1f7ec4 announces no `containerCalls`.
-    @Test func onlyNodesThatAnnounceItAreAskedForContainers() async throws {
+    @Test func onlyConnectedNodesAreAskedForContainers() async throws {
         try await withDispatcher { _, dispatcher in
-            #expect(try await !dispatcher.takesContainerCalls("n1", name: "host1"))
-            let old = connect(dispatcher, "n1")
-            old.register("n1", features: [.networkChanges, .logBatches, .notices, .hostShutdown])
-            _ = try #require(await old.assignments())
-            let error = await #expect(throws: HTTPError.self) {
-                try await dispatcher.takesContainerCalls("n1", name: "host1")
-            }
-            #expect(error?.status == .notImplemented && error?.message.contains("Upgrade clusterd on host1") == true)
+            #expect(await !dispatcher.isConnected("n2"))
             let new = connect(dispatcher, "n2")
-            new.register("n2", features: .current)
+            new.register("n2")
             _ = try #require(await new.assignments())
-            #expect(try await dispatcher.takesContainerCalls("n2", name: "host2"))
+            #expect(await dispatcher.isConnected("n2"))
             try await dispatcher.callContainers(of: "n2")
             #expect(await new.hear { if case .callContainers = $0 { true } else { nil } } == true)
         }
@@ -137,7 +129,7 @@ import Testing
         try await withDispatcher { _, dispatcher in
             async let call: Void = dispatcher.callContainers(of: "n1")
             let link = connect(dispatcher, "n1")
-            link.register("n1", features: .current)
+            link.register("n1")
             try await call
             #expect(await link.hear { if case .callContainers = $0 { true } else { nil } } == true)
         }
@@ -275,9 +267,11 @@ import Testing
             for link in [other, own] {
                 let changes = try #require(await link.changes())
                 #expect(changes.updatedTasks.isEmpty)
-                let app = changes.networkState?.networks.first { $0.id == "app" }
-                #expect(app?.endpoints.first { $0.taskID == "t2" }?.isReady == false)
+                let news = try #require(changes.networkChanges)
+                #expect(news.networks.flatMap(\.unready) == ["t2"])
+                link.say(.networksApplied(revision: news.revision))
             }
+            try await eventually { await !dispatcher.drain.isSpreading }
             cluster.time.advance(by: DrainPause.length)
             // So that the dispatcher looks again even where its own wake-up has passed on this test's way here.
             try await cluster.change(Node.self, "n1") { $0.spec.labels = ["a": "b"] }
@@ -285,24 +279,23 @@ import Testing
         }
     }
 
-    /// Two nodes of which the second acknowledges what it applied; the first is of an earlier version and never does.
     @Test func aTaskIsToldToStopWhenTheOtherNodesHaveAppliedThatItLeaves() async throws {
         try await withDispatcher { cluster, dispatcher in
             let own = connect(dispatcher, "n2")
             own.register("n2", address: "192.0.2.2")
             let other = connect(dispatcher, "n1")
-            other.register("n1", features: .current)
-            #expect(await other.session()?.features == .current)
+            other.register("n1")
             let first = try #require(await other.assignments())
             other.say(.networksApplied(revision: first.networkState.revision))
             _ = try #require(await own.assignments())
             try await cluster.change(ClusterTask.self, "t2") { $0.desiredState = .shutdown }
             let changes = try #require(await other.changes())
-            #expect(changes.networkState == nil)
             let leaving = try #require(changes.networkChanges)
             #expect(leaving.base == first.networkState.revision)
             #expect(leaving.networks.flatMap(\.unready) == ["t2"])
-            #expect(await own.changes()?.updatedTasks.isEmpty == true)
+            let ownChanges = try #require(await own.changes())
+            #expect(ownChanges.updatedTasks.isEmpty)
+            own.say(.networksApplied(revision: try #require(ownChanges.networkChanges).revision))
 
             // Far beyond the pause: without the acknowledgement the task is not told.
             cluster.time.advance(by: DrainPause.length * 3)

@@ -17,10 +17,6 @@ import Testing
     init() throws {
         let labels = ["martlet.ready": "tcp:80", "martlet.leader": "tcp:81", "martlet.leader.handover": "true"]
         var web = try UpdatedService(labels: labels, update: UpdateConfig(parallelism: 0))
-        #expect(web.images == [], "nodes of an earlier version would not run the checks")
-        for id in web.world.machines.keys.sorted() {
-            try web.world.change(Node.self, id) { $0.dispatchLevel = DispatchLevel.current }
-        }
         try web.world.settle()
         self.web = web
         ids = web.world.running("web").sorted { $0.slot ?? 0 < $1.slot ?? 0 }.map(\.id)

@@ -146,7 +146,7 @@ import Testing
         #expect(placed.networks.examined == ["app"])
         let sent = ["n1", "n2"].flatMap { id -> [SharedNetworkChanges] in
             let told = first.assignment(of: id).networks
-            return placed.assignment(of: id).networks.changes(since: told, packs: true)?.sharedNetworks ?? []
+            return placed.assignment(of: id).networks.changes(since: told)?.sharedNetworks ?? []
         }
         #expect(sent.count == 2 && sent.first === sent.last, "both nodes get one encoding")
 
@@ -184,8 +184,8 @@ import Testing
                 if step % 3 == 0 { assignments[index] = assignment }
                 let networks = assignment.networks
                 if isWoken, !networks.says(told[index]) {
-                    held[index] = try #require(
-                        networks.changes(since: told[index], packs: false).flatMap(held[index].applying))
+                    let message = AssignmentChanges(sequence: 1, networkChanges: networks.changes(since: told[index]))
+                    held[index] = try #require(message.unpacked.networkChanges.flatMap(held[index].applying))
                     told[index] = networks
                 }
                 let wanted = fresh.assignment(of: id).networks.state.networks

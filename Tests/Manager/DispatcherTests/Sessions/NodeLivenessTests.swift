@@ -46,7 +46,7 @@ import Testing
             let status = { (id: String) in cluster.snapshot.get(Node.self, id)?.status }
             let link = connect(dispatcher, "n1")
             link.register("n1")
-            #expect(await link.session()?.features?.contains(.plannedStop) == true)
+            _ = try #require(await link.session())
             var last = Registration(
                 description: TestCluster.description("n1"), dataPathAddress: "192.0.2.1", statuses: [])
             last.isStopping = true
@@ -71,10 +71,7 @@ import Testing
     @Test func silentNodeIsUnknownIfAWitnessReportsThatItsHostAnswers() async throws {
         try await withDispatcher { cluster, dispatcher in
             let (witness, silent) = (connect(dispatcher, "n1"), connect(dispatcher, "n2"))
-            var registration = Registration(
-                description: TestCluster.description("n1"), dataPathAddress: "192.0.2.1", statuses: [])
-            registration.level = DispatchLevel.nodeProbes
-            witness.say(.register(registration))
+            witness.register("n1")
             silent.register("n2", address: "192.0.2.2")
             let session = try #require(await witness.session())
             _ = try #require(await witness.assignments())

@@ -32,7 +32,6 @@ struct SilenceSimulation {
         try await cluster.change(Cluster.self, "cluster") { $0.spec.dispatcher = nil }
         for number in 1...nodes {
             try await cluster.addNode("n\(number)", address: "192.0.2.\(number)")
-            try await cluster.change(Node.self, "n\(number)") { $0.dispatchLevel = DispatchLevel.current }
         }
         self.cluster = cluster
         ids = (1...nodes).map { "n\($0)" }

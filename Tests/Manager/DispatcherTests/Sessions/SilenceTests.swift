@@ -106,14 +106,6 @@ import Testing
         #expect(simulation.status("n2")?.message == "heartbeat failure")
     }
 
-    @Test func agentsOfAnEarlierVersionAreNoWitnesses() async throws {
-        var simulation = try await SilenceSimulation(nodes: 2)
-        try await simulation.cluster.change(Node.self, "n1") { $0.dispatchLevel = DispatchLevel.nodeProbes - 1 }
-        simulation.deadDaemons = ["n2"]
-        try await simulation.run(for: Self.detection)
-        #expect(simulation.probeRequests == 0 && simulation.status("n2")?.state == .down)
-    }
-
     @Test func witnessesThatShareANetworkWithTheSilentNodeComeFirst() async throws {
         let cluster = try await SilenceSimulation(nodes: 6).cluster
         try await cluster.addTask("t1", node: "n2", addresses: ["app": "10.1.0.2/24"])

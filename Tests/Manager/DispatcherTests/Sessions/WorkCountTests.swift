@@ -43,14 +43,14 @@ private final class CountedLeader: Proposer {
         let leader: CountedLeader
 
         func send(_ message: ManagerMessage) async throws {
-            let bytes = try message.bytes(forLevel: DispatchLevel.current) ?? JSON.encode(message)
+            let bytes = try message.bytes() ?? JSON.encode(message)
             leader.work.withLock { $0.messages.append(bytes.count) }
             try await agent.send(message)
         }
 
         func receive() async throws -> AgentMessage? {
             guard let message = try await agent.receive() else { return nil }
-            let bytes = try message.bytes(forLevel: DispatchLevel.current) ?? JSON.encode(message)
+            let bytes = try message.bytes() ?? JSON.encode(message)
             leader.work.withLock { $0.messages.append(bytes.count) }
             return message
         }
@@ -66,9 +66,7 @@ private final class CountedLeader: Proposer {
         let cluster = try await TestCluster()
         let nodeIDs = (0..<nodes).map { "n\(1_000 + $0)" }
         for id in nodeIDs {
-            var node = TestCluster.node(id)
-            node.dispatchLevel = DispatchLevel.current
-            try await cluster.write { [node] in try $0.put(node) }
+            try await cluster.addNode(id)
         }
         for number in 0..<services { try await cluster.addService("other\(number)") }
         self.cluster = cluster
@@ -127,11 +125,7 @@ private final class CountedLeader: Proposer {
             try? await dispatcher.serve(link, nodeID: nodeID)
             link.close()
         }
-        var registration = Registration(
-            description: TestCluster.description(nodeID), dataPathAddress: "192.0.2.1", statuses: [],
-            features: [.networkChanges, .hostShutdown, .groups, .packedEndpoints])
-        registration.level = DispatchLevel.current
-        link.agent.say(.register(registration))
+        link.agent.register(nodeID)
         _ = try #require(await link.agent.assignments())
         return link.agent
     }

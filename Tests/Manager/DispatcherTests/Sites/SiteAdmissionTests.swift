@@ -12,12 +12,12 @@ import Testing
         SiteEnd(tunnel: TunnelEnd(publicKey: id, port: 4787), network: nil)
     }
 
-    private func cluster(isUpgraded: Bool = true) async throws -> TestCluster {
+    private func cluster(hasTunnels: Bool = true) async throws -> TestCluster {
         let cluster = try await TestCluster()
         try await cluster.addNode("first", address: "10.0.0.1")
         try await cluster.change(Node.self, "first") {
             $0.clusterAddress = "10.0.0.1:2377"
-            $0.description.siteEnd = isUpgraded ? Self.end(of: "first") : nil
+            $0.description.siteEnd = hasTunnels ? Self.end(of: "first") : nil
         }
         return cluster
     }
@@ -78,15 +78,14 @@ import Testing
         #expect(members(alone) == nil)
     }
 
-    @Test func aClusterWithAnEarlierVersionKeepsPlainPathsAndAcceptsAllSenders() async throws {
-        let cluster = try await cluster(isUpgraded: false)
+    @Test func aClusterWhoseNodeHasNoTunnelsKeepsPlainPaths() async throws {
+        let cluster = try await cluster(hasTunnels: false)
         var (far, ipv6) = (joiner("far", at: "192.0.2.2"), joiner("ipv6", at: "0.0.0.0"))
         let admission = admission(to: cluster)
         #expect(try admission.place(&far, beside: nil)?.contains("not encrypted") == true)
         #expect(far.dataPathAddress == "192.0.2.2")
         #expect(throws: HTTPError.self) { try admission.place(&ipv6, beside: nil) }
-        let map = SitePlan(cluster.snapshot).map
-        #expect(map.members.isEmpty && map.otherSenders == nil && map.probing?.skipped == ["first"])
+        #expect(SitePlan(cluster.snapshot).map.members.isEmpty)
     }
 
     @Test func anAddressPassesToAnotherNodeOnlyOnceItsFormerNodeIsDown() async throws {

@@ -79,7 +79,6 @@ import Testing
     /// Deploying again keeps the present number; `clusterctl service scale` means another one.
     @Test func redeployingKeepsTheNumber() async throws {
         try await TestAPI.run { api in
-            api.cluster.members.set(level: CommandLevel.workloads)
             let labels = #""Labels":{"martlet.scale.schedule":"@yearly=4","stage":"a"}"#
             func mode(_ number: Int) -> String { #","Mode":{"Replicated":{"Replicas":\#(number)}}"# }
             let id = try await api.create("web", more: mode(4) + "," + labels)
@@ -94,15 +93,6 @@ import Testing
             let service = try #require(api.cluster.snapshot.get(Service.self, id))
             #expect(service.spec.replicas == 7 && service.scaling?.decisions.first?.reason == "set by a user")
             #expect(service.scaling?.heldSince != nil)
-        }
-    }
-
-    @Test func managersOfEarlierVersionsWouldNotScale() async throws {
-        try await TestAPI.run { api in
-            api.cluster.members.set(level: CommandLevel.workloads - 1)
-            let labels = #","Labels":{"martlet.scale.schedule":"@yearly=4"}"#
-            let answer = try await api.call(.post, "/services/create", TestAPI.service("web", more: labels))
-            #expect(answer.status == 503 && answer.text.contains("Upgrade clusterd on all managers first"))
         }
     }
 

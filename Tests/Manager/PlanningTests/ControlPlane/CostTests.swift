@@ -70,7 +70,8 @@ struct CostTests {
         try measure("a round after one task failed") { try round(&world, .services(["s0"])) }
         var plan = AssignmentPlan(world.snapshot)
         measure("the plan of all assignments") { plan = AssignmentPlan(world.snapshot) }
-        var deliveries = [AssignmentDelivery](repeating: AssignmentDelivery(features: .current), count: nodes)
+        var deliveries = [AssignmentDelivery](
+            repeating: AssignmentDelivery(abilities: TestCluster.abilities), count: nodes)
         for number in 1...nodes { _ = deliveries[number - 1].next(plan, for: "node\(number)", at: .zero) }
         measure("the plan after another one") { plan = AssignmentPlan(world.snapshot, after: plan) }
         measure("each node's assignment and what changed in it") {

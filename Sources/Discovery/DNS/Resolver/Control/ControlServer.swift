@@ -80,9 +80,6 @@ actor ControlServer {
 
     private func handle(_ request: ResolverRequest) async throws -> ResolverReply {
         switch request {
-        case .setNames(let names, let session):
-            try await server.setNames(names, session: session)
-            return .done
         case .setPackedNames(let names, let session):
             try await server.setNames(names.state, session: session)
             return .done

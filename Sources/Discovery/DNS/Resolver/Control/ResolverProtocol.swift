@@ -3,11 +3,9 @@ import Platform
 
 /// A request of the daemon to the resolver, one JSON object a frame.
 enum ResolverRequest: Codable, Sendable {
-    /// All names, in the place of those before. A lower revision than the session has said before is refused.
-    case setNames(NameState, session: String)
-    /// The same, shorter; for a resolver of minor version 1 or later.
+    /// All names, in the place of those before. A lower revision than the session has sent before is refused.
     case setPackedNames(PackedNames, session: String)
-    /// The names of containers that are no tasks, beside those of the tasks; from minor version 2.
+    /// The names of containers that are no tasks, beside those of the tasks.
     case setContainerNames(PackedNames, session: String)
     case addSandbox(SandboxRegistration)
     case removeSandbox(id: String)
@@ -15,14 +13,6 @@ enum ResolverRequest: Codable, Sendable {
     case status
     /// End, and forget the names and sandboxes.
     case stop
-}
-
-extension ResolverRequest {
-    /// The same request in the shortest form that the other side knows.
-    func fit(for peer: ResolverProtocol.Peer) -> ResolverRequest {
-        guard case .setNames(let names, let session) = self, peer.minor >= 1 else { return self }
-        return .setPackedNames(PackedNames(names), session: session)
-    }
 }
 
 /// An answer of the resolver.
@@ -38,10 +28,8 @@ enum ResolverReply: Codable, Sendable {
 enum ResolverProtocol {
     /// Another major means that the other side is not understood; the daemon then replaces the resolver.
     static let major: UInt16 = 1
-    /// 1 brought `setPackedNames`, 2 `setContainerNames` and name servers for single sandboxes.
+    /// The daemon replaces a resolver of a lower minor version.
     static let minor: UInt16 = 2
-    /// The first that serves containers that are no tasks.
-    static let minorForContainers: UInt16 = 2
     /// Bytes of the largest frame.
     static let maximumFrame = 64 << 20
     private static let magic = Array("MLRS".utf8)

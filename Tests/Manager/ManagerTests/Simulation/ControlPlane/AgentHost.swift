@@ -79,7 +79,7 @@ final class AgentHost: @unchecked Sendable {
         self.life = life
         let registration = Registration(
             description: TestCluster.description(id), dataPathAddress: address, clusterAddress: "\(address):2377",
-            statuses: [])
+            statuses: [], abilities: [.ipv6, .bridgeFiltering])
         let networking = MachineNetworks(simulation)
         life.task = Task { [self] in
             do {

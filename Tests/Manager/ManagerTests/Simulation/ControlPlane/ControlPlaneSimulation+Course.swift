@@ -72,7 +72,7 @@ extension ControlPlaneSimulation {
                     var node = Node(
                         id: host.id, createdAt: now, spec: NodeSpec(role: .worker),
                         description: TestCluster.description(host.id), status: NodeStatus(state: .unknown))
-                    node.features = .current
+                    node.abilities = TestCluster.abilities
                     try transaction.put(node)
                 }
             }
