@@ -23,7 +23,7 @@ let sources: [[Target]] = [
                 "Dashboard", "Doctor", "Manager", "Monitoring", "Backups", "Users", "ControlAPI", "Dispatcher",
                 "Planning", "Agent", "Stacks", "Compose", "Builder", "Registry", "Volumes", "Engine", "Images", "Proxy",
                 "Overlay", "Discovery", "DNS", "Raft", "APIClient", "Access", "Store", "NetworkPolicy", "Model",
-                "DockerAPI", "HTTP", "Channels", "Platform", "CArchive",
+                "DockerAPI", "HTTP", "Channels", "Platform",
             ])),
     // The web page, and the site that serves it.
     folder("Dashboard", module("Dashboard", on: ["HTTP", "Platform"], besides: ["Page"], plugins: ["EmbedFiles"])),
@@ -143,7 +143,9 @@ let sources: [[Target]] = [
     // Keys, the catalog and Consul's API; DNS.
     folder(
         "Discovery",
-        module("Discovery", on: ["Access", "Store", "Model", "DockerAPI", "HTTP", "Curl", "Platform", "CLinux"]),
+        module(
+            "Discovery",
+            on: ["Access", "Store", "Model", "DockerAPI", "HTTP", "Curl", "Platform", "CLinux", "CArchive"]),
         module("DNS", on: ["Platform"])),
     // Chooses nodes for tasks.
     folder("Scheduler", module("Scheduler", on: ["Model", "DockerAPI", "Platform"])),

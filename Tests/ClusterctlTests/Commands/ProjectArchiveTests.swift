@@ -36,6 +36,16 @@ import Testing
         #expect([status.st_uid, status.st_gid, status.st_mode & 0o7777] == wanted)
     }
 
+    /// A new name would restart the tasks of every service with such a mount.
+    @Test(arguments: [(false, "ba9e86366c4d83de2615a2e5"), (true, "1048e23ae724d9445bda28b8")])
+    func theNameIsThatOfRelease060(isSeed: Bool, tag: String) async throws {
+        let folder = try TemporaryDirectory("archive")
+        _ = try project(folder.path, user: 33, group: 33, mode: 0o640)
+        #expect(chmod(folder.file("data"), 0o755) == 0)
+        let archive = ProjectArchive(path: folder.file("data"), isSeed: isSeed, project: folder.path)
+        #expect(try await archive.name() == "project-files:\(tag)")
+    }
+
     @Test func theNameFollowsOwnersAndNotTheUmask() async throws {
         let folder = try TemporaryDirectory("archive")
         let archive = { ProjectArchive(path: $0 + "/data", isSeed: true, project: $0) }

@@ -117,9 +117,9 @@ import Testing
         let member = try await CatalogMember()
         _ = try await member.ask(.post, "/v1/query", #"{"Name":"q","Service":{"Service":"web"}}"#)
         let catalog = Base64.text(CatalogCoding.encoded([]))
-        func archive(_ more: String) -> [UInt8] {
+        func archive(_ more: String) throws -> [UInt8] {
             let content = #"{"format":1,"keys":[],"catalog":"\#(catalog)"\#(more)}"#
-            return SnapshotArchive.pack(Array(content.utf8), meta: Array("{}".utf8))
+            return try SnapshotArchive.pack(Array(content.utf8), meta: Array("{}".utf8))
         }
         #expect(try await restore(archive(""), member).status == 200)
         let damaged = try await restore(archive(#","queries":[{"Name":"r","Service":{"Service":"web"}}]"#), member)
@@ -143,8 +143,25 @@ import Testing
         #expect(try Files.read(directory.file("state.bin"), limit: 1 << 20) == content)
     }
 
+    /// Version 0.6.0 reads only a header without flags, followed by uncompressed blocks and the trailer.
+    @Test(arguments: [0, 65_535, 3 << 20]) func archiveHasOnlyUncompressedBlocks(size: Int) throws {
+        let content = [UInt8](repeating: 7, count: size)
+        let archive = try SnapshotArchive.pack(content, meta: Array("{}".utf8))
+        #expect(try SnapshotArchive.unpack(archive) == content)
+        #expect(archive.starts(with: [0x1f, 0x8b, 8, 0]))
+        var (reader, isLast) = (ByteReader(archive.dropFirst(10)), false)
+        while !isLast {
+            let kind = try reader.integer(UInt8.self)
+            try #require(kind <= 1)
+            isLast = kind == 1
+            let count = try reader.integer(UInt16.self)
+            _ = try reader.raw(2 + Int(count))
+        }
+        #expect(reader.rest.count == 8)
+    }
+
     @Test func damagedArchivesAreRefused() throws {
-        let archive = SnapshotArchive.pack(Array(repeating: 7, count: 2_000), meta: Array("{}".utf8))
+        let archive = try SnapshotArchive.pack(Array(repeating: 7, count: 2_000), meta: Array("{}".utf8))
         #expect(try SnapshotArchive.unpack(archive).count == 2_000)
         var random = Seeded(7)
         for _ in 0..<2_000 {

@@ -14,7 +14,7 @@ struct SnapshotRoutes {
             let content = try DiscoverySnapshot.content(of: snapshot, catalog)
             var answer = DiscoveryAnswer(
                 index: snapshot.revision,
-                body: SnapshotArchive.pack(content, meta: Self.meta(snapshot.revision, servers, content.count)))
+                body: try SnapshotArchive.pack(content, meta: Self.meta(snapshot.revision, servers, content.count)))
             answer.contentType = "application/x-gzip"
             return answer
         }
