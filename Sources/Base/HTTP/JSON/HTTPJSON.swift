@@ -7,13 +7,15 @@ public enum HTTPJSON {
 
     /// - Throws: `HTTPError` 400 that names the member and what is wrong with it.
     public static func decode<T: Decodable>(_ type: T.Type, from bytes: [UInt8]) throws(HTTPError) -> T {
-        guard !bytes.isEmpty else { throw HTTPError(.badRequest, "the body must be JSON, but it is empty") }
+        guard !bytes.isEmpty else { throw emptyBody }
         do {
             return try JSON.decode(type, from: bytes)
         } catch {
             throw refusal(of: error)
         }
     }
+
+    static let emptyBody: HTTPError = HTTPError(.badRequest, "the body must be JSON, but it is empty")
 
     /// Begins the message of an error in the syntax or the types of a body, as in Docker's API.
     public static let invalid = "invalid JSON"

@@ -1,4 +1,4 @@
-import FoundationEssentials
+import Platform
 
 /// A part of a request with members that clients send and that change nothing here.
 public protocol AcceptsWithoutEffect: Decodable {
@@ -13,10 +13,10 @@ public protocol AcceptsWithoutEffect: Decodable {
 public enum RequestJSON {
     /// - Throws: `HTTPError` 400 for what is no such JSON, 501 that names a member which is not supported.
     public static func decode<Value: Decodable>(_ type: Value.Type, from bytes: [UInt8]) throws(HTTPError) -> Value {
-        let node = try HTTPJSON.decode(JSONNode.self, from: bytes)
-        if let twice = MemberNames.lookalike(in: bytes) { throw HTTPError(.badRequest, "\(twice). Use one of them") }
-        let value = try read(type, from: node)
-        if let unread = node.firstUnread() { throw unsupported(unread) }
+        let document = try document(bytes)
+        if let twice = document.lookalikeName { throw HTTPError(.badRequest, "\(twice). Use one of them") }
+        let value = try read(type, from: document)
+        if let unread = document.firstUnreadField { throw unsupported(unread) }
         return value
     }
 
@@ -24,7 +24,7 @@ public enum RequestJSON {
     ///
     /// - Throws: `HTTPError` 400 for what is no such JSON.
     public static func peek<Value: Decodable>(_ type: Value.Type, into bytes: [UInt8]) throws(HTTPError) -> Value {
-        try read(type, from: try HTTPJSON.decode(JSONNode.self, from: bytes))
+        try read(type, from: try document(bytes))
     }
 
     /// Says that a setting does not exist yet.
@@ -32,7 +32,18 @@ public enum RequestJSON {
         HTTPError(.notImplemented, "\(name.prefix(200)) is not supported yet. Leave it out")
     }
 
-    private static func read<Value: Decodable>(_ type: Value.Type, from node: JSONNode) throws(HTTPError) -> Value {
-        do { return try NodeDecoder(node).decode(type) } catch { throw HTTPJSON.refusal(of: error) }
+    private static func document(_ bytes: [UInt8]) throws(HTTPError) -> RequestDocument {
+        guard !bytes.isEmpty else { throw HTTPJSON.emptyBody }
+        do {
+            return try RequestDocument(bytes) { ($0 as? any AcceptsWithoutEffect.Type)?.acceptedWithoutEffect ?? [] }
+        } catch {
+            throw HTTPJSON.refusal(of: error)
+        }
+    }
+
+    private static func read<Value: Decodable>(_ type: Value.Type, from document: RequestDocument) throws(HTTPError)
+        -> Value
+    {
+        do { return try document.decode(type) } catch { throw HTTPJSON.refusal(of: error) }
     }
 }

@@ -14,26 +14,34 @@ public enum JSON {
         return output.text.bytes
     }
 
-    /// The same with one member or element on each line, for people to read.
+    /// Encodes a value with one field or element on each line, for people to read.
     public static func encodeIndented(_ value: some Encodable) throws -> [UInt8] {
-        let compact = try encode(value)
+        indented(try encode(value), by: 2, colon: " : ")
+    }
+
+    /// Reformats JSON with one field or element on each line. The white space that it had is dropped.
+    ///
+    /// - Parameters:
+    ///   - width: spaces for each level.
+    ///   - colon: the text between a field's name and its value.
+    public static func indented(_ json: [UInt8], by width: Int, colon: String) -> [UInt8] {
         var text: [UInt8] = []
-        var (depth, isInString, isEscaped) = (0, false, false)
-        func breakLine() { text += [UInt8(ascii: "\n")] + repeatElement(UInt8(ascii: " "), count: 2 * depth) }
-        for (index, byte) in compact.enumerated() {
+        var (depth, isInString, isEscaped, isAfterOpening) = (0, false, false, false)
+        func breakLine() { text += [UInt8(ascii: "\n")] + repeatElement(UInt8(ascii: " "), count: width * depth) }
+        for byte in json where isInString || byte > UInt8(ascii: " ") {
             guard !isInString else {
                 text.append(byte)
                 isInString = isEscaped || byte != UInt8(ascii: "\"")
                 isEscaped = !isEscaped && byte == UInt8(ascii: "\\")
                 continue
             }
-            let isAfterOpening = index > 0 && "[{".utf8.contains(compact[index - 1])
-            let isClosing = "]}".utf8.contains(byte)
-            if isClosing { depth -= 1 }
+            let isClosing = byte == UInt8(ascii: "]") || byte == UInt8(ascii: "}")
+            if isClosing { depth = max(0, depth - 1) }
             if isAfterOpening != isClosing { breakLine() }
-            if byte == UInt8(ascii: ":") { text += " : ".utf8 } else { text.append(byte) }
+            if byte == UInt8(ascii: ":") { text += colon.utf8 } else { text.append(byte) }
             if byte == UInt8(ascii: ",") { breakLine() }
-            if "[{".utf8.contains(byte) { depth += 1 }
+            isAfterOpening = byte == UInt8(ascii: "[") || byte == UInt8(ascii: "{")
+            if isAfterOpening { depth += 1 }
             isInString = byte == UInt8(ascii: "\"")
         }
         return text
@@ -52,7 +60,7 @@ public enum JSON {
     /// - Throws: `DecodingError` with the path of what is wrong.
     public static func decode<Value: Decodable>(_ type: Value.Type, from bytes: [UInt8]) throws -> Value {
         let source = try JSONSource(bytes)
-        return try JSONValue(source: source, index: 0).decode(type)
+        return try JSONValueDecoder(source: source, index: 0).decode(type)
     }
 
     /// Reads a document of another program as Go's `encoding/json` does, which such programs are tested with.
@@ -62,6 +70,6 @@ public enum JSON {
     ///
     /// - Throws: `DecodingError` with the path of what is wrong.
     public static func decodeLeniently<Value: Decodable>(_ type: Value.Type, from bytes: [UInt8]) throws -> Value {
-        try JSONValue(source: try JSONSource(bytes, isLenient: true), index: 0).decode(type)
+        try JSONValueDecoder(source: try JSONSource(bytes, isLenient: true), index: 0).decode(type)
     }
 }

@@ -44,6 +44,13 @@ import Testing
         }
     }
 
+    @Test func errorsSpellAFieldAsTheModelDoes() {
+        for count in ["1.5", "-1", "true"] {
+            let message = problem(#"{"name":"a","parts":[{"COUNT":\#(count)}]}"#)
+            #expect(message == "400 invalid JSON: member 'Parts.[0].Count' must be a UInt64")
+        }
+    }
+
     @Test func namesThatWouldBecomeOneAreRefused() throws {
         for other in ["E\u{301}", #"E\u0301"#] {
             let words = problem("{\"Name\":\"a\",\"Labels\":{\"\u{C9}\":\"1\",\"x\":\"\\\"{\",\"\(other)\":\"2\"}}")

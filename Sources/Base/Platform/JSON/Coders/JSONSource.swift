@@ -1,5 +1,5 @@
 /// A JSON text and where each of its values begins and ends. Nothing is copied until somebody asks for a value.
-final class JSONSource: Sendable {
+final class JSONSource {
     /// A value, or the name of a member, which its value follows.
     struct Token {
         enum Kind {
@@ -27,11 +27,14 @@ final class JSONSource: Sendable {
     let tokens: [Token]
     /// Whether the rules of `JSON.decodeLeniently` apply.
     let isLenient: Bool
+    /// Set if the rules of `RequestDocument` apply.
+    let reads: JSONReads?
 
     /// - Throws: `DecodingError` on what is not one JSON value.
-    init(_ bytes: [UInt8], isLenient: Bool = false) throws {
+    init(_ bytes: [UInt8], isLenient: Bool = false, reads: JSONReads? = nil) throws {
         self.bytes = bytes
         self.isLenient = isLenient
+        self.reads = reads
         var scanner = JSONScanner(allowsLastComma: !isLenient)
         do throws(JSONScanner.Failure) {
             tokens = try scanner.scan(bytes)
@@ -110,7 +113,8 @@ final class JSONSource: Sendable {
         while place > 0 {
             let token = tokens[place]
             let isMember = tokens[Int(token.parent)].kind == .object
-            path.append(isMember ? JSONKey(text(of: tokens[place - 1]) ?? "") : JSONKey(Int(token.number)))
+            let key = isMember ? JSONKey(text(of: tokens[place - 1]) ?? "") : JSONKey(Int(token.number))
+            path.append(reads?.keys[place] ?? key)
             place = Int(token.parent)
         }
         return path.reversed()

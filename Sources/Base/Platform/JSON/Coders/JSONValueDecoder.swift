@@ -1,14 +1,14 @@
 internal import FoundationEssentials
 
-/// One value of a text, to decode it from.
-struct JSONValue: Decoder, SingleValueDecodingContainer {
+/// Decodes one value of a JSON document.
+struct JSONValueDecoder: Decoder, SingleValueDecodingContainer {
     let source: JSONSource
     let index: Int
 
     var codingPath: [any CodingKey] { source.path(to: index) }
     var userInfo: [CodingUserInfoKey: Any] { [:] }
 
-    fileprivate var token: JSONSource.Token { source.tokens[index] }
+    var token: JSONSource.Token { source.tokens[index] }
     fileprivate var isNull: Bool { source.isNull(token) }
     /// Whether it is a `null` that is read as an empty value.
     private var countsAsEmpty: Bool { source.isLenient && isNull }
@@ -34,7 +34,17 @@ struct JSONValue: Decoder, SingleValueDecodingContainer {
     func decode<Value: Decodable>(_ type: Value.Type) throws -> Value {
         // The elements of lists and dictionaries come here, and most of them are strings.
         if type == String.self { return unsafeBitCast(try decode(String.self), to: type) }
+        if let reads = source.reads { return try decodeInRequest(type, reads) }
         return try type == Data.self ? base64(type) : type.init(from: self)
+    }
+
+    @inline(never) private func decodeInRequest<Value: Decodable>(_ type: Value.Type, _ reads: JSONReads) throws
+        -> Value
+    {
+        reads.ignoreFields(of: type, in: self)
+        // Clients send a string where a list of one is meant.
+        if type == [String].self, let text = try? decode(String.self), let list = [text] as? Value { return list }
+        return try type.init(from: self)
     }
 
     /// Not inlined: the cast would look up the metadata of an optional for every value that is decoded.
@@ -71,8 +81,8 @@ struct JSONValue: Decoder, SingleValueDecodingContainer {
     func decode<Number: FixedWidthInteger & Decodable>(_ type: Number.Type) throws -> Number {
         guard token.kind == .number else { throw mismatch(type) }
         if let number = integer(type) { return number }
-        guard let number = Number(exactly: try decode(Double.self)) else { throw damaged("does not fit in \(type)") }
-        return number
+        if let number = Number(exactly: try decode(Double.self)) { return number }
+        throw source.reads == nil ? damaged("does not fit in \(type)") : mismatch(type)
     }
 
     /// Nil where there are other characters than digits, or too many.
@@ -94,7 +104,7 @@ struct JSONValue: Decoder, SingleValueDecodingContainer {
 
     // MARK: Errors
 
-    fileprivate func mismatch(_ type: Any.Type) -> DecodingError {
+    func mismatch(_ type: Any.Type) -> DecodingError {
         if isNull { return .valueNotFound(type, .init(codingPath: codingPath, debugDescription: "null")) }
         return .typeMismatch(type, .init(codingPath: codingPath, debugDescription: "not a \(type)"))
     }
@@ -105,12 +115,12 @@ struct JSONValue: Decoder, SingleValueDecodingContainer {
 }
 
 private struct JSONObject<Key: CodingKey>: KeyedDecodingContainerProtocol {
-    let value: JSONValue
+    let value: JSONValueDecoder
     /// Where the members of a large object are: a dictionary asks for each of them.
     private let places: [String: Int]?
     private let ignoresCase: Bool
 
-    init(value: JSONValue) {
+    init(value: JSONValueDecoder) {
         self.value = value
         ignoresCase = value.source.isLenient && !Self.isDictionary
         if ignoresCase {
@@ -126,6 +136,10 @@ private struct JSONObject<Key: CodingKey>: KeyedDecodingContainerProtocol {
     var codingPath: [any CodingKey] { value.codingPath }
 
     var allKeys: [Key] {
+        // A request may repeat a name.
+        if value.source.reads != nil {
+            return value.source.members(of: value.index).keys.sorted().compactMap(Key.init(stringValue:))
+        }
         var keys: [Key] = []
         var index = value.index + 1
         while index < Int(value.token.next) {
@@ -138,23 +152,33 @@ private struct JSONObject<Key: CodingKey>: KeyedDecodingContainerProtocol {
     }
 
     /// The member of that name.
-    private func find(_ name: String) -> JSONValue? {
+    private func find(_ name: String) -> JSONValueDecoder? {
+        if let reads = value.source.reads {
+            return reads.field(name, of: value).map { JSONValueDecoder(source: value.source, index: $0) }
+        }
         if let places {
             return places[ignoresCase ? JSONSource.folded(name) : name].map {
-                JSONValue(source: value.source, index: $0)
+                JSONValueDecoder(source: value.source, index: $0)
             }
         }
-        return value.source.member(name, of: value.index).map { JSONValue(source: value.source, index: $0) }
+        return value.source.member(name, of: value.index).map { JSONValueDecoder(source: value.source, index: $0) }
     }
 
-    private func member(_ key: some CodingKey) throws -> JSONValue {
-        if let found = find(key.stringValue) { return found }
+    /// Finds a member, and records that it is read.
+    private func read(_ key: some CodingKey) -> JSONValueDecoder? {
+        guard let found = find(key.stringValue) else { return nil }
+        value.source.reads?.keys[found.index] = key
+        return found
+    }
+
+    private func member(_ key: some CodingKey) throws -> JSONValueDecoder {
+        if let found = read(key) { return found }
         throw DecodingError.keyNotFound(
             key, .init(codingPath: codingPath, debugDescription: "no field \(key.stringValue)"))
     }
 
     /// Nil where the member is absent or null.
-    private func present(_ key: Key) -> JSONValue? { find(key.stringValue).flatMap { $0.isNull ? nil : $0 } }
+    private func present(_ key: Key) -> JSONValueDecoder? { read(key).flatMap { $0.isNull ? nil : $0 } }
 
     func contains(_ key: Key) -> Bool { find(key.stringValue) != nil }
     func decodeNil(forKey key: Key) throws -> Bool { try member(key).isNull }
@@ -197,7 +221,7 @@ private struct JSONArray: UnkeyedDecodingContainer {
     private let end: Int
     private(set) var currentIndex = 0
 
-    init(value: JSONValue) {
+    init(value: JSONValueDecoder) {
         source = value.source
         index = value.index
         next = value.index + 1
@@ -216,20 +240,22 @@ private struct JSONArray: UnkeyedDecodingContainer {
         return count
     }
 
-    private mutating func take() throws -> JSONValue {
+    private mutating func take() throws -> JSONValueDecoder {
         guard !isAtEnd else {
             throw DecodingError.valueNotFound(
-                Any.self, .init(codingPath: codingPath, debugDescription: "the array has ended"))
+                Any.self,
+                .init(codingPath: codingPath + [JSONKey(currentIndex)], debugDescription: "the array has ended"))
         }
+        source.reads?.keys[next] = JSONKey(currentIndex)
         defer {
             next = Int(source.tokens[next].next)
             currentIndex += 1
         }
-        return JSONValue(source: source, index: next)
+        return JSONValueDecoder(source: source, index: next)
     }
 
     mutating func decodeNil() throws -> Bool {
-        guard !isAtEnd, JSONValue(source: source, index: next).isNull else { return false }
+        guard !isAtEnd, JSONValueDecoder(source: source, index: next).isNull else { return false }
         _ = try take()
         return true
     }
