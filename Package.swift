@@ -40,7 +40,8 @@ let sources: [[Target]] = [
         module(
             "Manager",
             on: [
-                "Monitoring", "Releases", "Backups", "Users", "ControlAPI", "Dispatcher", "Planning",
+                "Monitoring", "Releases", "Backups", "Users", "ControlAPI", "Dispatcher", "Reconciliation",
+                "DataPlanning", "Planning",
                 "Proxy", "Store", "Model", "DockerAPI", "HTTP", "Channels", "Platform",
             ]),
         // The features. The core imports none of them.
@@ -53,14 +54,16 @@ let sources: [[Target]] = [
         module(
             "Releases",
             on: [
-                "Backups", "ControlAPI", "Dispatcher", "Planning", "Stacks", "Compose", "Scheduler", "Discovery",
+                "Backups", "ControlAPI", "Dispatcher", "DataPlanning", "Planning", "Stacks", "Compose", "Scheduler",
+                "Discovery",
                 "APIClient", "Access", "Store", "RouteLabels", "NetworkPolicy", "Model", "DockerAPI", "HTTP",
                 "Channels", "Platform",
             ]),
         module(
             "Backups",
             on: [
-                "ControlAPI", "Dispatcher", "Planning", "Stacks", "Compose", "Scheduler", "Discovery", "APIClient",
+                "ControlAPI", "Dispatcher", "DataPlanning", "Planning", "Stacks", "Compose", "Scheduler", "Discovery",
+                "APIClient",
                 "Access", "Store", "NetworkPolicy", "Model", "DockerAPI", "HTTP", "Platform",
             ]),
         module(
@@ -74,16 +77,20 @@ let sources: [[Target]] = [
         module(
             "ControlAPI",
             on: [
-                "Dispatcher", "Balancing", "Planning", "Stacks", "Compose", "Proxy", "Scheduler", "APIClient", "Access",
+                "Dispatcher", "Balancing", "Reconciliation", "DataPlanning", "Planning", "Stacks", "Compose", "Proxy",
+                "Scheduler", "APIClient", "Access",
                 "Store",
                 "RouteLabels", "NetworkPolicy", "Model", "DockerAPI", "HTTP", "Channels", "Platform",
             ]),
         module(
             "Dispatcher",
             on: [
-                "Balancing", "Planning", "Proxy", "Overlay", "Store", "RouteLabels", "NetworkPolicy", "Model",
+                "Balancing", "DataPlanning", "Planning", "Proxy", "Overlay", "Store", "RouteLabels", "NetworkPolicy",
+                "Model",
                 "DockerAPI", "HTTP", "Channels", "Platform",
             ]),
+        module("Reconciliation", on: ["DataPlanning", "Planning", "Store", "Model", "Platform"]),
+        module("DataPlanning", on: ["Planning", "Store", "Model", "DockerAPI", "HTTP", "Platform"]),
         module("Balancing", on: ["Planning", "Scheduler", "Store", "Model", "Platform"]),
         module(
             "Planning",
@@ -225,7 +232,8 @@ let testTargets: [[Target]] = [
         tests(
             "ManagerTests",
             of: [
-                "Daemon", "Manager", "Backups", "ControlAPI", "Dispatcher", "Planning", "Agent", "Volumes", "Engine",
+                "Daemon", "Manager", "Backups", "ControlAPI", "Dispatcher", "Reconciliation", "DataPlanning",
+                "Planning", "Agent", "Volumes", "Engine",
                 "Images", "Raft", "Store", "Model", "DockerAPI", "HTTP", "Platform", "ManagerTestSupport",
                 "RaftSimulation",
             ]),
@@ -238,14 +246,16 @@ let testTargets: [[Target]] = [
         tests(
             "ReleasesTests",
             of: [
-                "Daemon", "Monitoring", "Releases", "Backups", "ControlAPI", "Dispatcher", "Planning", "Stacks",
+                "Daemon", "Monitoring", "Releases", "Backups", "ControlAPI", "Dispatcher", "Reconciliation",
+                "DataPlanning", "Planning", "Stacks",
                 "Compose", "Discovery", "APIClient", "Store", "RouteLabels", "Model", "HTTP", "Platform",
                 "ManagerTestSupport",
             ]),
         tests(
             "BackupsTests",
             of: [
-                "Monitoring", "Releases", "Backups", "ControlAPI", "Dispatcher", "Planning", "Store", "Model",
+                "Monitoring", "Releases", "Backups", "ControlAPI", "Dispatcher", "DataPlanning", "Planning", "Store",
+                "Model",
                 "DockerAPI", "HTTP", "Platform", "ManagerTestSupport",
             ]),
         tests(
@@ -264,25 +274,29 @@ let testTargets: [[Target]] = [
         tests(
             "DispatcherTests",
             of: [
-                "Manager", "Users", "ControlAPI", "Dispatcher", "Planning", "Proxy", "Store", "Model", "DockerAPI",
+                "Manager", "Users", "ControlAPI", "Dispatcher", "Reconciliation", "Planning", "Proxy", "Store", "Model",
+                "DockerAPI",
                 "HTTP", "Channels", "Platform", "ManagerTestSupport",
             ]),
         tests(
             "PlanningTests",
             of: [
-                "Monitoring", "ControlAPI", "Dispatcher", "Balancing", "Planning", "Volumes", "Engine", "Store",
+                "Monitoring", "ControlAPI", "Dispatcher", "Balancing", "Reconciliation", "DataPlanning", "Planning",
+                "Volumes", "Engine", "Store",
                 "Model",
                 "DockerAPI", "HTTP", "Platform", "ManagerTestSupport",
             ]),
         helper(
             "ManagerTestSupport",
             on: [
-                "Manager", "Monitoring", "Releases", "Backups", "ControlAPI", "Dispatcher", "Balancing", "Planning",
+                "Manager", "Monitoring", "Releases", "Backups", "ControlAPI", "Dispatcher", "Balancing",
+                "Reconciliation", "DataPlanning", "Planning",
                 "Stacks",
                 "Compose", "APIClient", "Store", "Model", "DockerAPI", "HTTP", "Platform", "TestSupport",
             ]),
         // Days of real workloads, for `make bench-placement`.
-        tool("replay-placement", on: ["Balancing", "Planning", "Raft", "Store", "Model", "Platform"]),
+        tool(
+            "replay-placement", on: ["Balancing", "Reconciliation", "Planning", "Raft", "Store", "Model", "Platform"]),
         // Nodes without hosts, for `make bench-scale`.
         tool("simulate-agents", on: ["Daemon", "Model", "HTTP", "Channels", "Platform"])),
     testFolder(

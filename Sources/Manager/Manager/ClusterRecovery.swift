@@ -1,4 +1,5 @@
 import Backups
+import DataPlanning
 import Dispatcher
 public import Model
 import Planning

@@ -9,6 +9,7 @@ public import Monitoring
 public import Planning
 public import Platform
 public import Proxy
+import Reconciliation
 public import Store
 import Synchronization
 public import Users

@@ -1,3 +1,4 @@
+@testable import DataPlanning
 @testable import Dispatcher
 @testable import Planning
 

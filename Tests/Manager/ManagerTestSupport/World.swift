@@ -5,6 +5,7 @@ import Testing
 
 @testable import ControlAPI
 @testable import Planning
+@testable import Reconciliation
 
 /// A cluster without I/O: a store, a leader's planners, and agents that do as they are told, or fail at it.
 struct World {

@@ -2,6 +2,7 @@ import Balancing
 import Model
 import Planning
 import Platform
+import Reconciliation
 import Store
 
 /// One day of a `ModelCluster` under the leader's planners. Tasks start and move in no time, and none is killed for memory.

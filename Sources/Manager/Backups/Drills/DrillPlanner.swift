@@ -1,4 +1,5 @@
 import ControlAPI
+import DataPlanning
 import HTTP
 import Model
 import Planning

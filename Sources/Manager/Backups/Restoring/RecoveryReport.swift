@@ -1,3 +1,4 @@
+import DataPlanning
 import Model
 import Planning
 import Platform

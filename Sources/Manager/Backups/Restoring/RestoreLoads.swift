@@ -1,5 +1,6 @@
+package import DataPlanning
 package import Model
-package import Planning
+import Planning
 import Platform
 package import Store
 

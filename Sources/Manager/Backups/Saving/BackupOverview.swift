@@ -1,4 +1,5 @@
 import APIClient
+import DataPlanning
 package import Model
 import Planning
 package import Platform

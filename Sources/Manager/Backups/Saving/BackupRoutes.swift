@@ -1,5 +1,6 @@
 import Access
 import ControlAPI
+import DataPlanning
 import Dispatcher
 import HTTP
 import Model

@@ -1,6 +1,7 @@
 import ControlAPI
+package import DataPlanning
 package import Model
-package import Planning
+import Planning
 import Platform
 import Store
 

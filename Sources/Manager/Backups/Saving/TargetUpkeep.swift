@@ -1,3 +1,4 @@
+import DataPlanning
 import DockerAPI
 import HTTP
 import Model

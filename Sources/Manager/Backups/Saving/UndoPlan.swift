@@ -1,4 +1,5 @@
 import ControlAPI
+import DataPlanning
 import Model
 import Planning
 import Platform

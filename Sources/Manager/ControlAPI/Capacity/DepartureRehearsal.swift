@@ -1,6 +1,7 @@
 import Model
 import Planning
 import Platform
+import Reconciliation
 import RouteLabels
 import Scheduler
 import Store

@@ -1,4 +1,5 @@
 import Access
+import DataPlanning
 import HTTP
 import Model
 import Planning

@@ -1,6 +1,7 @@
 import Model
 import Planning
 import Platform
+import Reconciliation
 import Store
 
 /// Plans for the services of a deployment, which compete for the same nodes.

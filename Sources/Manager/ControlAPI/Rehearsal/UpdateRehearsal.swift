@@ -2,6 +2,7 @@ import DockerAPI
 import Model
 import Planning
 import Platform
+import Reconciliation
 import Scheduler
 import Store
 

@@ -1,3 +1,4 @@
+import DataPlanning
 import Dispatcher
 import DockerAPI
 import Model

@@ -1,6 +1,8 @@
+import DataPlanning
 import Model
 import Planning
 import Platform
+import Reconciliation
 import Store
 
 /// What users decide about the data of a slot: which copy it uses, or that it goes on without it.

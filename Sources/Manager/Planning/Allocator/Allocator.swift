@@ -1,4 +1,4 @@
-import Model
+package import Model
 import Overlay
 import Platform
 import Store
@@ -29,7 +29,9 @@ package struct Allocator {
 
     // MARK: Networks and nodes
 
-    mutating func planNetworks(_ draft: inout Draft) {
+    package init() {}
+
+    package mutating func planNetworks(_ draft: inout Draft) {
         let stamp = draft.snapshot.stamp(of: Network.self)
         guard stamp != settledNetworks else { return }
         let networks = draft.snapshot.all(Network.self)
@@ -54,7 +56,7 @@ package struct Allocator {
     }
 
     /// Every node's own address on the ingress network, and that of each proxy on the networks with routes.
-    mutating func planNodes(_ draft: inout Draft) {
+    package mutating func planNodes(_ draft: inout Draft) {
         let routed = Set(draft.snapshot.routedNetworks)
         let networks = draft.snapshot.all(Network.self) {
             $0.ingress || $0.nodeAddresses != nil || $0.withheld != nil || routed.contains($0.id)
@@ -133,7 +135,7 @@ package struct Allocator {
     // MARK: Services
 
     /// Takes up what the services and their tasks hold, before anything is given out.
-    mutating func takeStock(of serviceIDs: [String], _ draft: Draft) {
+    package mutating func takeStock(of serviceIDs: [String], _ draft: Draft) {
         for id in serviceIDs {
             book.sync(service: draft.snapshot.get(Service.self, id), id: id, at: draft.monotonic)
             let tasks = draft.tasks(of: id) { $0.networksAttachments != nil }
@@ -141,7 +143,7 @@ package struct Allocator {
         }
     }
 
-    mutating func plan(_ serviceID: String, ports: inout PublishedPorts, _ draft: inout Draft) {
+    package mutating func plan(_ serviceID: String, ports: inout PublishedPorts, _ draft: inout Draft) {
         guard var service = draft.snapshot.get(Service.self, serviceID) else { return }
         service.endpoint.spec = service.spec.endpointSpec
         service.endpoint.ports = ports.assign(service)
@@ -180,7 +182,7 @@ package struct Allocator {
     /// Takes tasks from `new` to `pending`, or says on them why that is not possible.
     ///
     /// - Parameter serviceIDs: whose tasks are looked at; nil: everybody's.
-    mutating func planTasks(_ draft: inout Draft, of serviceIDs: [String]? = nil) {
+    package mutating func planTasks(_ draft: inout Draft, of serviceIDs: [String]? = nil) {
         let new =
             serviceIDs?.flatMap { id in draft.tasks(of: id) { $0.status.state == .new } }
             ?? draft.snapshot.newTasks

@@ -7,20 +7,20 @@ package import Store
 package struct Draft {
     package private(set) var transaction: Transaction
     /// The time of day, for what objects say.
-    let now: Timestamp
+    package let now: Timestamp
     /// The leader's monotonic clock, for what it remembers itself.
     let monotonic: Duration
     /// As of the beginning of the round.
     package let groups: ServiceGroups
     /// What the leader has seen stopping.
-    var stops = StopTimes()
-    var folders = FolderSurvey.Mode.asking
+    package var stops = StopTimes()
+    package var folders = FolderSurvey.Mode.asking
     private let identifiers: any IdentifierSource
     private var lastStartLimit: (serviceID: String, specVersion: ObjectVersion, value: Int64?)?
     /// When a service is to be looked at again though nothing changed; by service id.
     package private(set) var deadlines: [String: Timestamp] = [:]
     /// The IDs of the services whose tasks this round has told to stop.
-    private(set) var stoppedServices: Set<String> = []
+    package private(set) var stoppedServices: Set<String> = []
     /// Of the last task that was made.
     private var lastSpec: Shared<TaskSpec>?
 
@@ -41,9 +41,9 @@ package struct Draft {
     }
 
     /// The round is over: its writes in the order in which they are proposed.
-    mutating func finish() { transaction.orderNewTasksByNode() }
+    package mutating func finish() { transaction.orderNewTasksByNode() }
 
-    func newID() -> String { identifiers.next() }
+    package func newID() -> String { identifiers.next() }
 
     /// The same specification as one value with that of the task before, where both say the same: it is then encoded once for a thousand
     /// tasks.
@@ -58,9 +58,9 @@ package struct Draft {
         do { try transaction.put(object) } catch { preconditionFailure("a planner renamed \(object.id): \(error)") }
     }
 
-    mutating func delete(volume id: String) { transaction.delete(ClusterVolume.self, id) }
+    package mutating func delete(volume id: String) { transaction.delete(ClusterVolume.self, id) }
 
-    mutating func delete<Object: ClusterObject>(_ object: Object) { transaction.delete(Object.self, object.id) }
+    package mutating func delete<Object: ClusterObject>(_ object: Object) { transaction.delete(Object.self, object.id) }
 
     mutating func delete(task id: String) {
         guard let task = snapshot.get(ClusterTask.self, id) else { return }
@@ -106,7 +106,7 @@ package struct Draft {
     }
 
     /// Sets the task's desired state; it never goes back.
-    mutating func desire(_ state: TaskState, of task: ClusterTask) {
+    package mutating func desire(_ state: TaskState, of task: ClusterTask) {
         guard var current = snapshot.get(ClusterTask.self, task.id), current.desiredState < state else { return }
         current.desiredState = state
         if state > .running { stoppedServices.insert(task.serviceID) }

@@ -38,7 +38,7 @@ package struct ServiceGroups: Sendable {
     }
 
     /// Notes on a member that its main service is in its own stack. Once that is removed, the member must not join one outside.
-    static func rememberMain(of serviceID: String, _ draft: inout Draft) {
+    package static func rememberMain(of serviceID: String, _ draft: inout Draft) {
         guard let main = draft.groups.main(of: serviceID).flatMap({ draft.snapshot.get(Service.self, $0) }),
             var service = draft.snapshot.get(Service.self, serviceID), service.spec.stack != nil,
             service.spec.stack == main.spec.stack, service.mainName != main.name?.lowercased()
@@ -150,7 +150,7 @@ package struct ServiceGroups: Sendable {
     }
 
     /// Whether a service that runs beside this one mounts a local volume.
-    func membersHaveLocalVolumes(_ serviceID: String, _ snapshot: Snapshot) -> Bool {
+    package func membersHaveLocalVolumes(_ serviceID: String, _ snapshot: Snapshot) -> Bool {
         beside(serviceID).contains { snapshot.read(Service.self, $0, \.spec.taskTemplate.hasLocalVolume) == true }
     }
 

@@ -29,7 +29,7 @@ package enum Rebalancer {
             }
     }
 
-    static func plan(_ draft: inout Draft) {
+    package static func plan(_ draft: inout Draft) {
         guard var rebalance = draft.snapshot.get(Rebalance.self, Rebalance.onlyID),
             let index = rebalance.moves.firstIndex(where: { !$0.isOver })
         else { return }

@@ -2,8 +2,8 @@ import Model
 import Store
 
 /// Tells new tasks which slots their service has. After scaling down, the numbers can have gaps.
-enum SlotLists {
-    static func plan(_ draft: inout Draft) {
+package enum SlotLists {
+    package static func plan(_ draft: inout Draft) {
         let new = Dictionary(grouping: draft.snapshot.newTasks.filter { $0.slots == nil }, by: \.serviceID)
         for id in new.keys.sorted() {
             guard let service = draft.snapshot.get(Service.self, id), service.spec.listsSlots else { continue }

@@ -1,4 +1,4 @@
-import Model
+package import Model
 import Platform
 import Store
 
@@ -6,7 +6,7 @@ import Store
 ///
 /// One that ended before it was due, because its node could not make it ready, holds its slot until then: the delay
 /// between attempts counts for those that never start, too.
-enum RestartSupervisor {
+package enum RestartSupervisor {
     static func plan(_ service: Service, _ draft: inout Draft) {
         for var task in draft.tasks(
             of: service.id, where: { $0.desiredState <= .running && $0.status.state.isTerminal })
@@ -27,7 +27,7 @@ enum RestartSupervisor {
     }
 
     /// Stops a task for work on its data. It gets a successor even if its restart policy is `none`, because it has not exited by itself.
-    static func interrupt(_ task: ClusterTask, _ draft: inout Draft) {
+    package static func interrupt(_ task: ClusterTask, _ draft: inout Draft) {
         guard draft.snapshot.read(ClusterTask.self, task.id, { $0.desiredState <= .running }) == true else { return }
         defer { draft.desire(.shutdown, of: task) }
         guard let service = draft.snapshot.get(Service.self, task.serviceID), !service.spec.isOneTimeCommand,

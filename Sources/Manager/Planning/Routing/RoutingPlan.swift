@@ -5,8 +5,8 @@ import RouteLabels
 package import Store
 
 /// Tells the tasks of a service on which network and ports proxies reach them. A change of routes replaces no task.
-enum RoutingPlan {
-    static func plan(_ service: Service, _ draft: inout Draft) {
+package enum RoutingPlan {
+    package static func plan(_ service: Service, _ draft: inout Draft) {
         let routes =
             RouteSet.mayBeIn(service.spec) && service.spec.routingObstacle == nil
             ? RouteSet(of: service.spec, draft.snapshot.proxySettings, foreign: .harmless).routes.filter(\.reachesTasks)

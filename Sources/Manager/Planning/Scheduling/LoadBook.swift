@@ -4,7 +4,7 @@ import Store
 
 /// The load of each node and the waiting tasks, kept from round to round. Only nodes and services with changes are
 /// looked at again, because there may be a hundred thousand tasks.
-struct LoadBook {
+package struct LoadBook {
     /// What a node's load was counted from.
     private struct Page {
         let id: String
@@ -36,6 +36,8 @@ struct LoadBook {
 
     /// The tasks whose place others are leaving, in the order of the nodes.
     var claimants: [ClusterTask] { claimantsByNode.sorted { $0.key < $1.key }.flatMap(\.value) }
+
+    package init() {}
 
     /// Takes over what the snapshot has.
     mutating func read(_ snapshot: Snapshot) {

@@ -4,7 +4,7 @@ import Scheduler
 import Store
 
 /// Gives pending tasks their nodes, or says on them why none fits.
-struct SchedulingPass {
+package struct SchedulingPass {
     enum Limits {
         /// Waiting tasks that ask the same, up to which each new figure in their reason is written. With more of them, only another
         /// cause is news: one more megabyte free would rewrite thousands of tasks.
@@ -33,7 +33,7 @@ struct SchedulingPass {
     ///   - changed: the services that changed, where nodes did not; nil: any may have. Of the others' tasks that had no place before,
     ///     one is tried for all that ask the same.
     ///   - hold: how long tasks that may go anywhere still wait for nodes to come.
-    static func plan(
+    package static func plan(
         _ draft: inout Draft, _ book: inout LoadBook, of serviceIDs: [String]? = nil, changed: [String]? = nil,
         hold: Duration? = nil
     ) {

@@ -1,4 +1,4 @@
-import Model
+package import Model
 import Platform
 package import Store
 
@@ -39,7 +39,7 @@ package enum DatabaseSuccession {
     }
 
     /// Marks the choices that have brought a running database of a stack to its places, and drops those that had led away from them.
-    static func noteChoices(usedBy task: ClusterTask, on node: Node, _ draft: inout Draft) {
+    package static func noteChoices(usedBy task: ClusterTask, on node: Node, _ draft: inout Draft) {
         guard task.data?.stackServices != nil else { return }
         let sources = task.dataMounts(nodeID: node.id, node.description).filter { $0.mount.readOnly != true }.map(
             \.source)

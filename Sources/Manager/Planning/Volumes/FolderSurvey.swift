@@ -1,6 +1,6 @@
 package import Model
 import Platform
-import Store
+package import Store
 
 /// Asks the nodes which of them has a folder, before a task gets its first node. Pure.
 ///
@@ -55,7 +55,7 @@ package struct FolderSurvey {
     }
 
     /// Deletes the questions of services whose tasks have all started. The nodes then stop reporting folders that nobody uses.
-    static func prune(_ draft: inout Draft) {
+    package static func prune(_ draft: inout Draft) {
         guard draft.snapshot.count(FolderProbe.self) > 0 else { return }
         var isWaiting: [String: Bool] = [:]
         for probe in draft.snapshot.all(FolderProbe.self) {

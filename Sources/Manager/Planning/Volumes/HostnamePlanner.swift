@@ -3,14 +3,14 @@ import Platform
 import Store
 
 /// Keeps the `SlotHostname` of each slot with data, and gives it to the slot's new tasks. Pure.
-enum HostnamePlanner {
+package enum HostnamePlanner {
     /// The most names that are kept of removed services with the same volumes. Scripts may create services with ever new names.
     static let removedLimit = 1_000
 
     /// Records the names that the tasks of a service have. It runs before the planners that replace them.
     ///
     /// A task got no name if it is older than the record, or if only its node knew that the image declares a volume.
-    static func plan(_ serviceID: String, _ draft: inout Draft) {
+    package static func plan(_ serviceID: String, _ draft: inout Draft) {
         guard let service = draft.snapshot.get(Service.self, serviceID),
             service.spec.isBoundByAnonymousVolumes || mayHaveVolumes(service.spec.taskTemplate, serviceID, draft)
         else { return }
@@ -62,7 +62,7 @@ enum HostnamePlanner {
     }
 
     /// Deletes the names of removed services whose volumes and backups are gone.
-    static func prune(_ draft: inout Draft) {
+    package static func prune(_ draft: inout Draft) {
         let snapshot = draft.snapshot
         let removed = snapshot.all(SlotHostname.self) { snapshot.service(ofSlot: $0.slot) == nil }
         lazy var others = Set(

@@ -42,7 +42,7 @@ package struct SlotVolumes {
     package var fixedNames: [String] { names(nodeID: "", nil) { !$0.uses(".Node.") } }
 
     /// The anonymous volumes that keep the task on their node, on all nodes.
-    var anonymous: [ClusterVolume] {
+    package var anonymous: [ClusterVolume] {
         guard service.spec.isBoundByAnonymousVolumes else { return [] }
         return tasks.flatMap { $0.anonymousVolumes(in: snapshot) }
     }
@@ -62,7 +62,7 @@ package struct SlotVolumes {
     var renamedDatabase: RenamedDatabase? { RenamedDatabase(for: tasks[0], of: service, snapshot) }
 
     /// The former places whose data the task takes along (`DataChange`).
-    var copied: [ClusterVolume] { copies.map(\.record) }
+    package var copied: [ClusterVolume] { copies.map(\.record) }
 
     /// The new places to which other slots have copied the data of this one.
     var finishedCopies: [ClusterVolume] { tasks.flatMap { DataChange.all(of: $0, snapshot) }.compactMap(\.copy) }
@@ -88,7 +88,7 @@ package struct SlotVolumes {
     }
 
     /// The team that must own a named volume on a node; nil if any volume of that name may be mounted.
-    func team(mounting name: String, on nodeID: String) -> Team? {
+    package func team(mounting name: String, on nodeID: String) -> Team? {
         let node = snapshot.read(Node.self, nodeID, \.description)
         let isGranted = tasks.contains { task in
             task.localVolumeNames(nodeID: nodeID, node) { task.team(mounting: $0) == nil }.contains(name)

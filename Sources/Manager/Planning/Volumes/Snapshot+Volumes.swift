@@ -1,6 +1,6 @@
 package import Model
 import Platform
-import Store
+package import Store
 
 /// Questions about the records of volumes. All answers are sorted by ID.
 extension Snapshot {
@@ -25,7 +25,7 @@ extension Snapshot {
     }
 
     /// The anonymous volumes that slots of the service are bound to.
-    func anonymousVolumes(binding service: Service) -> [ClusterVolume] {
+    package func anonymousVolumes(binding service: Service) -> [ClusterVolume] {
         indexed(ClusterVolume.self, by: VolumeIndex.boundService, (service.name ?? service.id).lowercased())
     }
 
@@ -93,7 +93,7 @@ extension Snapshot {
 
 extension ClusterTask {
     /// Whether it has a node, and has had a container there or may get one.
-    var mayUseVolumes: Bool {
+    package var mayUseVolumes: Bool {
         status.state >= .assigned && status.state != .rejected
             && !(status.state == .shutdown && status.containerStatus == nil)
     }

@@ -12,7 +12,7 @@ package enum VolumeWait {
         "waiting for the other services of the stack, which may share its volumes", .awaitsStack)
 
     /// - Parameter objection: why the node does not take the task, if it is up.
-    static func text(
+    package static func text(
         for slot: String, at records: [ClusterVolume], objection: String? = nil, _ snapshot: Snapshot
     ) -> TaskNote {
         let host = records[0].hostname

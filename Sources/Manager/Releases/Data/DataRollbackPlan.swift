@@ -1,5 +1,6 @@
 import Backups
 import ControlAPI
+import DataPlanning
 import Model
 import Planning
 import Platform

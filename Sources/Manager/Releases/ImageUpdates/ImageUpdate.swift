@@ -2,6 +2,7 @@ import APIClient
 import Backups
 import Compose
 import ControlAPI
+import DataPlanning
 import HTTP
 import Model
 import Planning

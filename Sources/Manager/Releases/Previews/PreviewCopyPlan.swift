@@ -1,5 +1,6 @@
 import Backups
 import Compose
+import DataPlanning
 import Model
 import Planning
 import Platform

@@ -6,6 +6,7 @@ import Testing
 
 @testable import Backups
 @testable import ControlAPI
+@testable import DataPlanning
 @testable import Dispatcher
 @testable import Manager
 @testable import ManagerTestSupport

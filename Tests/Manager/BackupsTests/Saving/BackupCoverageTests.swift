@@ -6,6 +6,7 @@ import TestSupport
 import Testing
 
 @testable import Backups
+@testable import DataPlanning
 @testable import ManagerTestSupport
 @testable import Planning
 

@@ -4,6 +4,7 @@ import Store
 import TestSupport
 import Testing
 
+@testable import DataPlanning
 @testable import Dispatcher
 @testable import ManagerTestSupport
 @testable import Planning

@@ -6,6 +6,7 @@ import Testing
 
 @testable import Backups
 @testable import ControlAPI
+@testable import DataPlanning
 @testable import ManagerTestSupport
 @testable import Planning
 

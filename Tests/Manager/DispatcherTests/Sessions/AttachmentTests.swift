@@ -6,6 +6,7 @@ import Testing
 @testable import Dispatcher
 @testable import ManagerTestSupport
 @testable import Planning
+@testable import Reconciliation
 
 /// Containers that no service has, on networks of the cluster.
 @Suite(.timeLimit(.minutes(15))) struct AttachmentTests {

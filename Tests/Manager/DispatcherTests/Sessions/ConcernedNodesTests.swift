@@ -4,6 +4,7 @@ import Testing
 @testable import Dispatcher
 @testable import ManagerTestSupport
 @testable import Planning
+@testable import Reconciliation
 @testable import Store
 
 @Suite(.timeLimit(.minutes(10))) struct ConcernedNodesTests {

@@ -8,6 +8,7 @@ import Testing
 @testable import Dispatcher
 @testable import ManagerTestSupport
 @testable import Planning
+@testable import Reconciliation
 
 /// Counts the work of a leader with its real control plane and dispatcher. Unlike times, counts do not depend on the machine.
 @Suite(.timeLimit(.minutes(15))) struct WorkCountTests {

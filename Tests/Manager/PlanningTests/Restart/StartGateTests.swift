@@ -6,6 +6,7 @@ import Testing
 
 @testable import ManagerTestSupport
 @testable import Planning
+@testable import Reconciliation
 
 @Suite(.timeLimit(.minutes(10)), .besideOthers) struct StartGateTests {
     /// Whether a task in `ready` starts, whose predecessor was told to stop so long ago and has not stopped.

@@ -4,6 +4,7 @@ import Testing
 
 @testable import ManagerTestSupport
 @testable import Planning
+@testable import Reconciliation
 
 @Suite struct SettlingTests {
     private func nodes(ready: Int, doubted: Int) -> [Node] {

@@ -4,6 +4,7 @@ import Store
 import Testing
 
 @testable import ControlAPI
+@testable import DataPlanning
 @testable import ManagerTestSupport
 @testable import Planning
 

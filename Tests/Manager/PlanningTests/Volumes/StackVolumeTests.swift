@@ -5,6 +5,7 @@ import TestSupport
 import Testing
 
 @testable import ControlAPI
+@testable import DataPlanning
 @testable import Dispatcher
 @testable import ManagerTestSupport
 @testable import Planning

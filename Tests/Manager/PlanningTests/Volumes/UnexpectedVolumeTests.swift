@@ -5,6 +5,7 @@ import Store
 import TestSupport
 import Testing
 
+@testable import DataPlanning
 @testable import ManagerTestSupport
 @testable import Monitoring
 @testable import Planning

@@ -6,6 +6,7 @@ import TestSupport
 @testable import Dispatcher
 @testable import ManagerTestSupport
 @testable import Planning
+@testable import Reconciliation
 
 /// The real planners, and an agent whose tasks succeed, fail or hang as their `Program` says.
 ///

@@ -8,6 +8,7 @@ import Testing
 
 @testable import Compose
 @testable import ControlAPI
+@testable import DataPlanning
 @testable import ManagerTestSupport
 @testable import Planning
 @testable import Releases

@@ -1,3 +1,4 @@
+import DataPlanning
 package import Model
 import Planning
 package import Platform

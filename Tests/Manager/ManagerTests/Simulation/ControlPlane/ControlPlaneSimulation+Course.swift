@@ -8,6 +8,7 @@ import Store
 @testable import Manager
 @testable import ManagerTestSupport
 @testable import Planning
+@testable import Reconciliation
 
 extension ControlPlaneSimulation {
     /// The manager that plans.

@@ -4,6 +4,7 @@ import Raft
 import Store
 
 @testable import Backups
+@testable import DataPlanning
 @testable import Engine
 @testable import ManagerTestSupport
 @testable import Planning

@@ -6,6 +6,7 @@ import Store
 @testable import ControlAPI
 @testable import ManagerTestSupport
 @testable import Planning
+@testable import Reconciliation
 
 /// What users do with the kinds of workload of this seed.
 extension ControlPlaneSimulation {
