@@ -146,6 +146,7 @@ format:
 docs: build
 	.build/debug/clusterctl help --format markdown >docs/manual/reference/clusterctl.md
 	.build/debug/clusterd --help=markdown >docs/manual/reference/clusterd.md
+	MARTLET_DOCS=write $(MAKE) check T=LabelReferenceTests
 	deploy/bench/ratios.py chart docs/events.tsv docs/ratios.tsv >docs/benchmarks.svg
 
 bench: export RATIOS = $(CURDIR)/.build/ratios.tsv

@@ -17,7 +17,7 @@ struct HostShutdownTests {
                 "trap 'cat /hook; sleep 0.3; exit 0' TERM; echo up; while :; do sleep 0.02; done", id: name)
             (task.serviceID, task.serviceName, task.slot) = (name, "shop_\(name)", slot)
             task.labels = [StackLabel.name: "shop"]
-            task.labels?[StackLabel.dependsOn] = needs
+            task.labels?[Label.dependsOn.name] = needs
             task.spec.containerSpec?.stopGracePeriod = Duration.seconds(600).nanoseconds
             task.spec.containerSpec?.preStop = [ContainerHook(["sh", "-c", "echo hook >/hook"])]
             return task

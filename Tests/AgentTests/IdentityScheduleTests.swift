@@ -33,7 +33,7 @@ import Testing
 
     @Test func taskWaitsForItsFirstToken() {
         var (files, task) = (HeldFiles(), makeTask("true"))
-        task.spec.adoptIdentity(from: [TaskIdentity.label: "vault"])
+        task.spec.adoptIdentity(from: [Label.identity.name: "vault"])
         files.keep([])
         #expect(files.supply(of: task) == .awaited)
         files.identityTokens[task.id] = "token"

@@ -43,9 +43,9 @@ struct TaskVolumeTests {
             return [rules.allowsSharing, rules.keepsData]
         }
         #expect(try rules([:], "db") == [false, true])
-        #expect(try rules([VolumeLabel.allowsOverlap: "true"], "db") == [true, true])
+        #expect(try rules([Label.shareVolumes.name: "true"], "db") == [true, true])
         #expect(try rules(["martlet.placement.lost-node": "replace"], "db") == [false, false])
-        #expect(try rules([LifetimeLabel.command: "started"], "db") == [false, false])
+        #expect(try rules([Label.command.name: "started"], "db") == [false, false])
         #expect(try rules([:], "db-{{.Task.ID}}") == [false, false])
     }
 

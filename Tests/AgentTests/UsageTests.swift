@@ -138,7 +138,7 @@ struct UsageOfContainersTests {
         let (worker, _) = try await openWorker(node)
         var task = makeTask(
             "mkdir /www; echo 'busy 42' >/www/metrics; httpd -p 127.0.0.1:9100 -h /www; while :; do :; done")
-        task.labels = [ScaleMetric.label: "http://:9100/metrics#busy"]
+        task.labels = [Label.scaleMetric.name: "http://:9100/metrics#busy"]
         await worker.apply(AssignmentSet(sequence: 1, tasks: [task], networkState: NetworkState(revision: 1)))
         try await eventually { await taskState(worker, task.id) == .running }
         let manager = FakeManager { _ in [] }

@@ -52,7 +52,7 @@ struct WorkerTests {
         let (first, networking) = try await openWorker(node)
         let plain = makeTask("sleep 600")
         var task = makeTask("sleep 600")
-        task.spec.containerSpec?.labels = [DiscoveryLabel.enable: "true"]
+        task.spec.containerSpec?.labels = [Label.discovery.name: "true"]
         task.spec.containerSpec?.env = ["CONSUL_HTTP_TOKEN=chosen"]
         await first.apply(AssignmentSet(sequence: 1, tasks: [task, plain], networkState: NetworkState(revision: 1)))
         for id in [task.id, plain.id] { try await eventually { await taskState(first, id) == .running } }

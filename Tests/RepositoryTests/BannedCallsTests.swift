@@ -85,6 +85,24 @@ import Testing
         expectNone(wrong)
     }
 
+    /// A label that has only a name would lack its validation, its permissions and its rule for copies.
+    @Test func labelsAreSpelledOnlyInTheirDeclarations() {
+        let exceptions = [
+            "Sources/State/Model/Labels/",
+            // DockerAPI is below Model, so two declarations take their names from here.
+            "Sources/State/DockerAPI/Host/Isolation.swift",
+            // It has a domain name.
+            "Sources/State/Model/Proxy/RouteHost.swift",
+        ]
+        var wrong: [String] = []
+        for file in Repository.sources where !exceptions.contains(where: { file.path.hasPrefix($0) }) {
+            for (index, line) in file.lines.enumerated() where strstr(line, "\"martlet.") != nil {
+                wrong.append("\(file.path):\(index + 1): declare the label in Label+Services.swift, and use that")
+            }
+        }
+        expectNone(wrong)
+    }
+
     /// The whole of Foundation would bring 40 MB of ICU into the programs.
     @Test func sourcesImportFoundationEssentialsOnly() {
         expectNone(Repository.sources.filter { $0.imports.contains { $0.module == "Foundation" } }.map(\.path))

@@ -36,7 +36,7 @@ enum NameScope {
         if case .command(let arguments)? = task.spec.checks?.readiness?.probe { commands += arguments }
         let checksOwnName = !hosts(in: commands).isDisjoint(with: ownNames)
         var scopes: [NameScope] = [checksOwnName ? .unreadyTask(task.id) : .firstTask(task.id)]
-        if task.labels?[StackLabel.replicas] != nil { scopes.append(.onlyTask(task.id)) }
+        if task.labels?[Label.replicas.name] != nil { scopes.append(.onlyTask(task.id)) }
         // The name of a service with a leader check must never lead to another task than the leader.
         if task.spec.checks?.leader != nil { scopes = [] }
         if let stack = container?.labels?[VirtualService.stackLabel] { scopes.append(.stack(stack)) }

@@ -19,7 +19,7 @@ extension ContainerSpecification {
         groups = spec.groups ?? []
         hasTerminal = spec.tty ?? false
         isStdinOpen = spec.openStdin ?? false
-        if task.labels?[LifetimeLabel.command] != nil { closesStdinAfterFirst = true }
+        if task.labels?[Label.command.name] != nil { closesStdinAfterFirst = true }
         stopSignal = spec.stopSignal
         if let grace = spec.stopGracePeriod { stopGrace = .nanoseconds(max(0, grace)) }
         healthCheck = spec.healthcheck
@@ -57,7 +57,7 @@ extension ContainerSpecification {
         environment.insert(contentsOf: task.slotVariables, at: 0)
         if task.spec.identityAudience != nil {
             var token = ContainerFile(
-                contentID: TaskIdentity.label, name: "the identity token", path: TaskIdentity.path)
+                contentID: Label.identity.name, name: "the identity token", path: TaskIdentity.path)
             token.isRenewable = true
             files.append(token)
             environment.insert("\(TaskIdentity.variable)=\(TaskIdentity.path)", at: 0)
@@ -67,7 +67,7 @@ extension ContainerSpecification {
                 nanoCPUs: resources.nanoCPUs, memoryBytes: resources.memoryBytes, processes: resources.pids)
         }
         reservedMemory = task.spec.resources?.reservations?.memoryBytes
-        priority = task.labels?["martlet.priority"].flatMap { Int($0) }
+        priority = task.labels?[Label.priority.name].flatMap { Int($0) }
         resourceLimits = (spec.ulimits ?? []).map { ResourceLimit(name: $0.name, soft: $0.soft, hard: $0.hard) }
         raisesOpenFileLimit = true
         sysctls = spec.sysctls ?? [:]

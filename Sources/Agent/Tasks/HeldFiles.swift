@@ -35,7 +35,7 @@ struct HeldFiles: Sendable {
 
     func files(of task: ClusterTask) -> [AssignedFile] {
         let token = identityTokens[task.id].map {
-            AssignedFile(id: TaskIdentity.label, content: Base64Bytes(Array($0.utf8)))
+            AssignedFile(id: Label.identity.name, content: Base64Bytes(Array($0.utf8)))
         }
         return references(of: task).compactMap { contents[$0.id ?? ""] } + [token].compactMap(\.self)
     }

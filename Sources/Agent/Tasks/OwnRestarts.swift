@@ -3,8 +3,6 @@ import Platform
 
 /// The restarts of one task that its node has made without a manager, and the rules for the next one. Pure.
 struct OwnRestarts: Sendable, Equatable {
-    private static let lostNodeLabel = "martlet.placement.lost-node"
-
     /// Whether the task has been seen running by this process. Otherwise it has ended with the host, or while the daemon was down.
     var hasRun = false
     private(set) var count = 0
@@ -27,7 +25,7 @@ struct OwnRestarts: Sendable, Equatable {
         else { return nil }
         // It may have loaded a part of its dump, or have new data on top of it.
         guard task.data?.load == nil else { return nil }
-        let lostNode = task.labels?[Self.lostNodeLabel]
+        let lostNode = task.labels?[Label.lostNode.name]
         // The managers may have heard of the end, and have started the successor elsewhere.
         let mayRunTwice = hasRun && lostNode != "wait"
         guard lostNode != "replace", mayRunTwice || task.runsNowhereElse else { return nil }

@@ -10,7 +10,7 @@ extension TaskContainers {
         let container = try await engine.record(task.containerID).specification
         guard let token = container.discoveryToken, let path = container.network.namespacePath else {
             throw EngineError(
-                .unsupported, "a task on the host's network cannot use \(DiscoveryLabel.enable). Remove the label")
+                .unsupported, "a task on the host's network cannot use \(Label.discovery). Remove the label")
         }
         try await networking.openDiscovery(
             for: caller, token: token, sandboxID: task.mainTask?.id ?? task.id, path: path)

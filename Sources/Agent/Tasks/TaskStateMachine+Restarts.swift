@@ -14,7 +14,7 @@ extension TaskStateMachine {
             if hasHooks, status.state < .running, !status.awaitsHealth {
                 // Interrupted commands run again. A dump may still be loading, and a second run would add the same rows again.
                 run.postStart =
-                    task.data?.load == nil ? .running : .failed("clusterd was restarted during \(BackupLabel.load)")
+                    task.data?.load == nil ? .running : .failed("clusterd was restarted during \(Label.backupLoad)")
             }
             container.run = run
             if run.postStart.failure != nil { return step(at: now) }

@@ -78,7 +78,7 @@ extension Worker {
         let end = loop.time.monotonic + limit
         log.info("the leader of a service hands over", ["task": task.containerName])
         do {
-            try await run(ContainerHook(handover.command), TaskChecks.handoverLabel, in: task, atMost: limit)
+            try await run(ContainerHook(handover.command), Label.handover.name, in: task, atMost: limit)
             while loop.time.monotonic < end {
                 guard await engine.attempt(check, in: task.containerID) == nil else {
                     return handle(.leaderCheck(claim: nil), of: task.id)

@@ -14,7 +14,7 @@ extension Worker {
 
     /// The containers of tasks that allow a second server on their files.
     var sharingContainers: [String] {
-        machines.values.filter { $0.task.labels?[VolumeLabel.allowsOverlap] == "true" }.map(\.task.containerID).sorted()
+        machines.values.filter { $0.task.labels?[Label.shareVolumes.name] == "true" }.map(\.task.containerID).sorted()
     }
 
     /// Refuses a task whose files belong to another server, and asks the managers to stop a predecessor that has them.
@@ -93,8 +93,8 @@ extension Worker {
 extension ClusterTask {
     /// See `DatabaseRules.keepsData`.
     fileprivate var keepsData: Bool {
-        jobIteration == nil && labels?[LifetimeLabel.command] == nil && labels?[StackLabel.copyOf] == nil
-            && labels?["martlet.placement.lost-node"] != "replace"
+        jobIteration == nil && labels?[Label.command.name] == nil && labels?[Label.copyOf.name] == nil
+            && labels?[Label.lostNode.name] != "replace"
             && spec.containerSpec?.mounts?.contains { $0.uses(".Task.ID") || $0.uses(".Task.Name") } != true
     }
 }
@@ -102,9 +102,9 @@ extension ClusterTask {
 extension DatabaseRules {
     init(_ task: ClusterTask) {
         self.init()
-        allowsSharing = task.labels?[VolumeLabel.allowsOverlap] == "true"
+        allowsSharing = task.labels?[Label.shareVolumes.name] == "true"
         keepsData = task.keepsData
-        isOneTimeCommand = task.labels?[LifetimeLabel.command] != nil
+        isOneTimeCommand = task.labels?[Label.command.name] != nil
         acceptsAnyData = task.data?.acceptsAnyData == true
         choices = task.data?.choices ?? []
         stackServices = task.data?.stackServices

@@ -17,9 +17,9 @@ extension Worker {
         do {
             try await awaitServer(in: task.containerID)
             try await run(
-                ContainerHook(["/bin/sh", "-c", command]), BackupLabel.load, in: task, atMost: DumpLoad.timeLimit)
+                ContainerHook(["/bin/sh", "-c", command]), Label.backupLoad.name, in: task, atMost: DumpLoad.timeLimit)
         } catch let error as EngineError where error.code == .notFound {
-            throw EngineError(.notFound, "\(BackupLabel.load) was interrupted: \(error)")
+            throw EngineError(.notFound, "\(Label.backupLoad) was interrupted: \(error)")
         }
     }
 

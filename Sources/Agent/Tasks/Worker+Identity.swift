@@ -36,7 +36,7 @@ extension Worker {
     func writeIdentityToken(of taskID: String) async -> Bool {
         guard let token = files.identityTokens[taskID] else { return true }
         do {
-            try await engine.renewFile(TaskIdentity.label, of: Self.containerID(taskID), with: Array(token.utf8))
+            try await engine.renewFile(Label.identity.name, of: Self.containerID(taskID), with: Array(token.utf8))
             return true
         } catch {
             log.warning("cannot renew an identity token", ["task": taskID, "error": "\(error)"])

@@ -88,7 +88,7 @@ extension Worker {
     /// Tasks that run a container.
     var measuredTasks: [MeasuredTask] {
         machines.values.filter { $0.status.state == .running && $0.task.spec.attachment == nil }.map { machine in
-            let text = machine.task.labels?[ScaleMetric.label]
+            let text = machine.task.labels?[Label.scaleMetric.name]
             return MeasuredTask(
                 id: machine.task.id, containerID: Self.containerID(machine.task.id),
                 serviceID: machine.task.serviceID, isMember: machine.task.mainTask != nil,

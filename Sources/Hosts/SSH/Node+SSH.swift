@@ -2,14 +2,11 @@ package import Model
 import Platform
 
 extension Node {
-    /// The label in which `cluster create` and `node add` keep `USER@HOST[:PORT]`.
-    package static let sshLabel = "martlet.ssh"
-
     /// The way to the node's host: its label, or else its address. Nil if it has neither.
     ///
     /// - Parameter user: replaces the user of the label.
     package func sshDestination(user: String?) -> SSHHost? {
-        guard let host = (spec.labels?[Self.sshLabel] ?? status.address).flatMap({ SSHHost($0) }) else { return nil }
+        guard let host = (spec.labels?[Label.ssh.name] ?? status.address).flatMap({ SSHHost($0) }) else { return nil }
         guard let user else { return host }
         let place = host.description.cut(byte: "@")
         return SSHHost("\(user)@\(place.after ?? place.before)")

@@ -47,6 +47,6 @@ package struct BackupFeature: LeaderFeature {
     package func check(_ service: Service, after former: Service?, in view: AccessView) throws {
         let allowed = max(BackupCommands.usualTimeout, (try? former?.spec.backupTimeout()) ?? .zero)
         guard try service.spec.backupTimeout() > allowed else { return }
-        try view.check(.admin, .service, with: service.spec.labels, for: "a \(BackupLabel.timeout) above 30m")
+        try view.check(.admin, .service, with: service.spec.labels, for: "a \(Label.backupTimeout) above 30m")
     }
 }

@@ -213,7 +213,7 @@ public actor SiteTunnels {
                     ? ". Newer versions of wireguard-go fail with peers of both IP versions: see 'Tested versions' in the manual"
                     : "")
         case .notEncrypted:
-            "its traffic to a node with another \(Node.siteLabel) is not encrypted, because no tunnel has worked yet. Open UDP port "
+            "its traffic to a node with another \(Label.site) is not encrypted, because no tunnel has worked yet. Open UDP port "
                 + "\(settings.port) between them"
         case .relayedManager:
             "it reaches another manager only through a third one, so the cluster has no leader if that fails. Open UDP port "

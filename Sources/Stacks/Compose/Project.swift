@@ -147,7 +147,7 @@ public struct Project: Sendable {
         for file in files {
             result.settings.edit("\(file.kind.rawValue)s") { section in
                 for (key, entry) in section.fields?.entries ?? [] where entry["file"] ?? entry["environment"] != nil {
-                    guard file.spec.labels?[Stack.fileLabel] == key || entry["name"]?.text == file.spec.name else {
+                    guard file.spec.labels?[Label.stackFile.name] == key || entry["name"]?.text == file.spec.name else {
                         continue
                     }
                     section.edit(key) {

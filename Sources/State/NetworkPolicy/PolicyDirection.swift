@@ -5,7 +5,7 @@ package enum PolicyDirection: String, Sendable, CaseIterable {
     case incoming, outgoing
 
     /// The label that lists the allowed connections.
-    package var label: String { self == .incoming ? "martlet.allow.from" : "martlet.allow.to" }
+    package var label: String { self == .incoming ? Label.allowFrom.name : Label.allowTo.name }
 
     package func isDenied(by denial: PolicySettings.Denial) -> Bool {
         denial == .all || denial == (self == .incoming ? .incoming : .outgoing)

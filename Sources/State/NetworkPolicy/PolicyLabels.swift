@@ -3,9 +3,7 @@ import Platform
 
 /// The labels `martlet.allow.*` and `martlet.deny.stack` of a service.
 package struct PolicyLabels: Sendable, Equatable {
-    package static let mode = "martlet.allow.mode"
-    package static let stackDenial = "martlet.deny.stack"
-    package static let names = PolicyDirection.allCases.map(\.label) + [mode, stackDenial]
+    package static let names = [Label.allowFrom, .allowTo, .allowMode, .denyStack].map(\.name)
     /// The rules in one label.
     package static let ruleLimit = 256
 
@@ -27,10 +25,10 @@ package struct PolicyLabels: Sendable, Equatable {
     private mutating func read(_ key: String, _ value: String) -> String? {
         if let direction = PolicyDirection.allCases.first(where: { $0.label == key }) { return read(direction, value) }
         switch key {
-        case Self.mode:
+        case Label.allowMode.name:
             isRecording = value == "record"
             return isRecording || value == "enforce" ? nil : "must be enforce or record, not '\(value.prefix(60))'"
-        case Self.stackDenial:
+        case Label.denyStack.name:
             let denial = PolicySettings.Denial(rawValue: value)
             stackDenial = denial ?? .all
             return denial != nil ? nil : "must be incoming, outgoing, all, record or none, not '\(value.prefix(60))'"

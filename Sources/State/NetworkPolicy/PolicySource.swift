@@ -13,7 +13,7 @@ package struct PolicySource: Sendable, Equatable {
 
     package init(_ service: Service) {
         let spec = service.spec
-        let name = spec.labels?[LifetimeLabel.commandService] ?? spec.name ?? service.id
+        let name = spec.labels?[Label.commandService.name] ?? spec.name ?? service.id
         identity = ServicePolicy(id: service.id, name: name, labels: spec.labels ?? [:], team: service.team)
         labels = PolicyLabels(spec.labels)
         mainNames = spec.group?.mainNames(spec.labels) ?? []

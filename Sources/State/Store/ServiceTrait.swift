@@ -34,7 +34,7 @@ public enum ServiceTrait: String, CaseIterable, Sendable {
     /// The image with its digest, and whether a stack builds it.
     static func imageKeys(of service: Service) -> [String] {
         [
-            "\(service.spec.taskTemplate.containerSpec?.image ?? "") \(service.spec.labels?[PinnedImage.builtLabel] != nil)"
+            "\(service.spec.taskTemplate.containerSpec?.image ?? "") \(service.spec.labels?[Label.built.name] != nil)"
         ]
     }
 
@@ -46,7 +46,7 @@ public enum ServiceTrait: String, CaseIterable, Sendable {
         case .dottedName: service.name?.utf8.contains(UInt8(ascii: ".")) == true
         case .groupMember: service.spec.group != nil
         case .networkPolicy: service.spec.hasPolicyLabels
-        case .sleep: service.sleep != nil || service.spec.labels?[ServiceSleep.label] != nil
+        case .sleep: service.sleep != nil || service.spec.labels?[Label.sleep.name] != nil
         case .standby: service.serving != nil
         case .leaderCheck: service.spec.hasLeaderCheck
         case .unrecordedMounts:

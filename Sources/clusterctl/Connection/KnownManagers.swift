@@ -62,10 +62,10 @@ struct KnownManagers: Codable, Sendable, Equatable {
     private static func host(of node: Node, like way: Endpoint.Way, to own: Node?) -> String? {
         switch way {
         case .ssh(let given):
-            let label = node.spec.labels?[Node.sshLabel].flatMap { SSHHost($0) }
+            let label = node.spec.labels?[Label.ssh.name].flatMap { SSHHost($0) }
             guard let name = label?.name ?? address(of: node, like: given.name) else { return nil }
             // The labels have the logins of whoever created the cluster. Somebody else has an account of their own.
-            let isCreator = own?.spec.labels?[Node.sshLabel].flatMap { SSHHost($0) } == given
+            let isCreator = own?.spec.labels?[Label.ssh.name].flatMap { SSHHost($0) } == given
             let user = isCreator && label != nil ? label?.user : given.user ?? label?.user
             let port = label == nil ? given.port : label?.port
             let text =

@@ -47,7 +47,7 @@ struct ServiceSpelling {
         }
         let matches = services.compactMap { service -> Match? in
             guard let stack = service.spec.stack else { return nil }
-            if service.spec.labels?[StackLabel.containerName] == text { return Match(service: service) }
+            if service.spec.labels?[Label.containerName.name] == text { return Match(service: service) }
             return numbered?.2 == "-" && base == "\(stack)-\(service.spec.nameInStack)"
                 ? Match(service: service, slot: slot) : nil
         }

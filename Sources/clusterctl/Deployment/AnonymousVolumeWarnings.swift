@@ -24,7 +24,7 @@ enum AnonymousVolumeWarnings {
     /// Names the new services that such volumes keep on their node. Their plan could not know that before a node had read the image.
     static func warnOfBindings(_ changes: StackChanges, _ session: Session) async {
         let singles = created(by: changes).filter {
-            $0.hasOneSlot && $0.labels?["martlet.placement.lost-node"] != "replace"
+            $0.hasOneSlot && $0.labels?[Label.lostNode.name] != "replace"
                 && !ServiceProgram($0).isDatabaseClient
         }
         guard !singles.isEmpty else { return }

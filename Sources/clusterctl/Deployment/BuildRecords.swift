@@ -4,7 +4,7 @@ import Model
 import Platform
 import Stacks
 
-/// Compares the sources of a stack's builds with those that its images were built from, which `Stack.sourcesLabel`
+/// Compares the sources of a stack's builds with those that its images were built from, which `Label.sources`
 /// records.
 ///
 /// The record is a label of the service and not of the image. So it replaces no task, returns with a rollback, and
@@ -45,7 +45,7 @@ struct BuildRecords {
                 service.spec.namesImage(among: [image.familiarName])
             else { continue }
             if image.digest != nil, (try? await StackBuilds.isNewest(image, session)) != true { continue }
-            stack.services[index].spec.labels?[Stack.sourcesLabel] = sources
+            stack.services[index].spec.labels?[Label.sources.name] = sources
         }
     }
 
@@ -55,8 +55,8 @@ struct BuildRecords {
     func record(_ built: Set<String>, in stack: inout Stack) throws {
         let staged = built.isEmpty ? nil : try self.stack.stagingBuilds?.labels(in: self.stack)
         for (index, service) in stack.services.enumerated() where service.spec.namesImage(among: built) {
-            stack.services[index].spec.labels?[Stack.sourcesLabel] = try? current[service.key]?.get()
-            stack.services[index].spec.labels?[PinnedImage.stagingBuildLabel] =
+            stack.services[index].spec.labels?[Label.sources.name] = try? current[service.key]?.get()
+            stack.services[index].spec.labels?[Label.stagingBuild.name] =
                 staged?[service.spec.pinnedImage.familiarName]
         }
     }
@@ -88,7 +88,7 @@ struct BuildRecords {
     /// Several services may use one image. Those that run an older build of it are found by `StackBuilds.leftBehind`.
     private func records(of build: StackBuild) -> [String] {
         stack.services.filter { $0.spec.namesImage(among: Set(build.names)) }.compactMap {
-            $0.spec.labels?[Stack.sourcesLabel]
+            $0.spec.labels?[Label.sources.name]
         }
     }
 }

@@ -37,7 +37,7 @@ struct VolumeRenewal {
             let prefix = service.name.lowercased() + "."
             if mounts.contains(where: { $0.type ?? .volume == .volume && $0.volumeName == nil })
                 || AnonymousVolumeWarnings.anonymous(of: service.spec, among: volumes) != nil
-                || volumes.contains(where: { $0.labels?[VolumeLabel.outdated]?.hasPrefix(bytes: prefix) == true })
+                || volumes.contains(where: { $0.labels?[Label.outdated.name]?.hasPrefix(bytes: prefix) == true })
             {
                 apply(to: &stack.services[index].spec)
             }

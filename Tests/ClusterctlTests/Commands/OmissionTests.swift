@@ -19,7 +19,7 @@ import Testing
     private func volume(_ name: String, outdated: String) throws -> VolumeSummary {
         let text = """
             {"Name": "\(name)", "Driver": "local", "NodeID": "n1", "Node": "host1", "Status": "ok", "Slots": [], "Users": [],
-             "Labels": {"\(VolumeLabel.outdated)": "\(outdated)"}}
+             "Labels": {"\(Label.outdated)": "\(outdated)"}}
             """
         return try JSON.decode(VolumeSummary.self, from: Array(text.utf8))
     }
@@ -92,12 +92,12 @@ import Testing
         let text = "services: {app: {image: a}, other: {image: b}}"
         var running = try stack(text).services.map(\.spec)
         for index in running.indices {
-            running[index].labels?[Stack.sourcesLabel] = "1.2"
+            running[index].labels?[Label.sources.name] = "1.2"
             running[index].taskTemplate.containerSpec?.labels?[ContainerSpec.renewalLabel] = "3"
         }
         var next = try stack(text.replacing("image: b", with: "image: c"))
         next.keepRecords(of: running)
         #expect(next.services[0].spec == running[0])
-        #expect(next.services[1].spec.labels?[Stack.sourcesLabel] == nil)
+        #expect(next.services[1].spec.labels?[Label.sources.name] == nil)
     }
 }

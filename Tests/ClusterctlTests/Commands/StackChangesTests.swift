@@ -250,7 +250,7 @@ struct StackChangesTests {
     @Test func tasksThatStayKeepTheFormOfTheirSettings() throws {
         let stack = try self.stack("services: {web: {image: a, environment: [A=1, B=2]}}")
         var state = try self.state(after: stack)
-        state.services[0].spec.labels?[Stack.replicasLabel] = nil
+        state.services[0].spec.labels?[Label.replicas.name] = nil
         state.services[0].spec.taskTemplate.containerSpec?.env = ["B=2", "A=1"]
         let change = try #require(try StackChanges(stack, from: state).services.first)
         #expect(change.differences.map(\.path) == ["Labels.martlet.stack.replicas"])

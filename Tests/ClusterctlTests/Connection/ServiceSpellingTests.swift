@@ -12,7 +12,7 @@ import Testing
     private static func service(_ name: String, of stack: String? = nil, container: String? = nil) -> Service {
         var labels: [String: String] = [:]
         labels[StackLabel.name] = stack
-        labels[StackLabel.containerName] = container
+        labels[Label.containerName.name] = container
         let spec = ServiceSpec(
             name: name, labels: labels, taskTemplate: TaskSpec(containerSpec: ContainerSpec(image: "demo:1")))
         return Service(id: "id-\(name)", createdAt: Timestamp(seconds: 0), spec: spec)

@@ -10,7 +10,7 @@ import Testing
 @Suite(.enabled(if: TestManager.canRun), .timeLimit(.minutes(15))) struct TaskAccessTests {
     static func caller(stack: String, on nodeID: String) throws -> TaskCaller {
         var container = ContainerSpec(image: "i")
-        container.labels = [DiscoveryLabel.enable: "true"]
+        container.labels = [Label.discovery.name: "true"]
         var task = ClusterTask(
             id: "t1", createdAt: .zero, spec: TaskSpec(containerSpec: container), serviceID: "s1",
             serviceName: "\(stack)_web", slot: 1, nodeID: nodeID)

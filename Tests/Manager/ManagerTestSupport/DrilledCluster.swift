@@ -141,7 +141,7 @@ struct DrilledCluster {
 
     /// The copy of a service.
     func copy(of name: String) -> Service? {
-        snapshot.all(Service.self) { $0.spec.labels?[StackLabel.copyOf] == name }.first
+        snapshot.all(Service.self) { $0.spec.labels?[Label.copyOf.name] == name }.first
     }
 
     /// The names of all objects of drills, in the state and on the disks.

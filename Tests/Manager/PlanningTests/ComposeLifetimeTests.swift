@@ -13,7 +13,7 @@ struct ComposeLifetimeTests {
         var world = try World(seed: 1, nodes: 2)
         world.finite = ["app:1"]
         var spec = ServiceSpec(
-            name: "shop_migrate", labels: [StackLabel.name: "shop", StackLabel.replicas: "1"],
+            name: "shop_migrate", labels: [StackLabel.name: "shop", Label.replicas.name: "1"],
             taskTemplate: TaskSpec(containerSpec: ContainerSpec(image: "app:1")), mode: .replicated(1))
         var settings = StackSettings(of: "shop", at: world.now)
         settings.owner = .init(team: nil)
@@ -23,7 +23,7 @@ struct ComposeLifetimeTests {
         case "port": spec.endpointSpec = EndpointSpec(ports: [PortConfig(targetPort: 80)])
         case "route": spec.labels?["martlet.route"] = "shop.example.com:80"
         case "check": spec.taskTemplate.containerSpec?.healthcheck = HealthCheck(test: ["CMD", "true"])
-        case "docker": spec.labels?[StackLabel.replicas] = nil
+        case "docker": spec.labels?[Label.replicas.name] = nil
         case "old manager": settings.owner = nil
         case "ended release": release.state = .done
         case "timeout": release.timeout = 900_000_000_000
@@ -70,7 +70,7 @@ struct ComposeLifetimeTests {
         var draft = Draft(world.snapshot, now: world.now, monotonic: .zero, identifiers: RandomIdentifiers())
         let limits = ["shop_migrate", "shop_migrate", "shop_gone"].map { name -> Int64? in
             let task = TaskSpec(containerSpec: ContainerSpec(image: "app:1"))
-            let spec = ServiceSpec(name: "copy", labels: [StackLabel.copyOf: name], taskTemplate: task)
+            let spec = ServiceSpec(name: "copy", labels: [Label.copyOf.name: name], taskTemplate: task)
             return draft.startLimit(of: Service(id: name, createdAt: World.start, spec: spec))
         }
         #expect(limits == [900_000_000_000, 900_000_000_000, nil])

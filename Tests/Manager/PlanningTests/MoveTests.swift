@@ -124,7 +124,7 @@ import Testing
         var world = try web(hasPlace: false) { $0.taskTemplate.restartPolicy = RestartPolicy(condition: condition) }
         try world.change(Node.self, "node1") {
             $0.spec.availability = .drain
-            $0.spec.labels = [VolumeLabel.stopsAll: "true"]
+            $0.spec.labels = [Label.drainStopsAll.name: "true"]
         }
         try world.settle()
         #expect(live(world).map(\.status.state) == [.pending, .pending, .pending])
@@ -214,7 +214,7 @@ import Testing
             try world.add("a_agent", mode: .global)
             for (name, needs) in [("a_cache", nil), ("a_api", "cache"), ("a_web", "api,cache")] {
                 var labels = [StackLabel.name: "a"]
-                labels[StackLabel.dependsOn] = needs
+                labels[Label.dependsOn.name] = needs
                 try world.add(name, labels: labels)
             }
         }
@@ -232,7 +232,7 @@ import Testing
     @Test(arguments: [true, false]) func aDrainFollowsTheDependenciesOfAGlobalServiceAndEndsACycle(isCycle: Bool) throws
     {
         var world = try world { world in
-            let labels = { (needs: String) in [StackLabel.name: "a", StackLabel.dependsOn: needs] }
+            let labels = { (needs: String) in [StackLabel.name: "a", Label.dependsOn.name: needs] }
             try world.add("a_edge", mode: .global, labels: labels("web"))
             try world.add("a_web", labels: labels("api"))
             try world.add("a_api", labels: labels("cache"))

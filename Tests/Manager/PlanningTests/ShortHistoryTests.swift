@@ -95,7 +95,7 @@ import Testing
     }
 
     @Test(arguments: [0, 1] as [Int64]) func anInitTaskRunsOnceForEachVersionInUse(limit: Int64) throws {
-        var web = try UpdatedService(.replicated(2), labels: [UpdateLabel.canary: "1"], nodes: 1)
+        var web = try UpdatedService(.replicated(2), labels: [Label.canary.name: "1"], nodes: 1)
         try limitHistory(to: limit, in: &web.world)
         web.world.finite = ["first"]
         let labels = ["martlet.init": "web", "martlet.init.once": "true"]
@@ -112,7 +112,7 @@ import Testing
     }
 
     @Test(arguments: [0, 1] as [Int64]) func aMemberThatEndedForGoodStaysEndedInABlueGreenUpdate(limit: Int64) throws {
-        var web = try UpdatedService(.replicated(1), labels: [UpdateLabel.strategy: "blue-green"])
+        var web = try UpdatedService(.replicated(1), labels: [Label.updateStrategy.name: "blue-green"])
         try limitHistory(to: limit, in: &web.world)
         web.world.finite = ["once"]
         try create("proxy", labels: ["martlet.group": "web"], image: "once", in: &web.world) {

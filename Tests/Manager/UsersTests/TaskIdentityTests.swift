@@ -30,7 +30,7 @@ import Testing
         try await cluster.addService("shop_web")
         try await cluster.change(Service.self, "shop_web") { $0.spec.labels = [StackLabel.name: "shop"] }
         for id in ["t1", "t2"] { try await cluster.addTask(id, service: "shop_web", node: "n1") }
-        try await cluster.change(ClusterTask.self, "t1") { $0.spec.adoptIdentity(from: [TaskIdentity.label: "vault"]) }
+        try await cluster.change(ClusterTask.self, "t1") { $0.spec.adoptIdentity(from: [Label.identity.name: "vault"]) }
     }
 
     private func claims(_ task: String = "t1", on node: String = "n1") -> IdentityClaims? {
@@ -87,7 +87,7 @@ import Testing
         try await cluster.change(ClusterTask.self, "t1") { $0.serviceID = "run" }
         try await cluster.change(Service.self, "run") {
             $0.spec.labels = [
-                StackLabel.name: "shop", LifetimeLabel.command: "true", LifetimeLabel.commandService: "shop_web",
+                StackLabel.name: "shop", Label.command.name: "true", Label.commandService.name: "shop_web",
             ]
         }
         #expect(claims()?.subject == "stack:shop:service:shop_web")

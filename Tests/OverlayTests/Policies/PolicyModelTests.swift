@@ -68,13 +68,13 @@ import Testing
             let sources = (0..<Self.count).map { index in
                 var labels = [
                     StackLabel.name: "k\(index % 2)", "role": "\(index % 3)",
-                    PolicyLabels.mode: isRecording[index] ? "record" : "enforce",
+                    Label.allowMode.name: isRecording[index] ? "record" : "enforce",
                 ]
                 for (direction, own) in rules[index] {
                     labels["martlet.allow.\(direction)"] =
                         own.isEmpty ? "none" : own.map { $0.peer + $0.port }.joined(separator: ",")
                 }
-                if index == 0 { labels[PolicyLabels.stackDenial] = denials[1].rawValue }
+                if index == 0 { labels[Label.denyStack.name] = denials[1].rawValue }
                 let spec = ServiceSpec(
                     name: "s\(index + 10)", labels: labels,
                     taskTemplate: TaskSpec(containerSpec: ContainerSpec(image: "i")))

@@ -28,7 +28,7 @@ import Testing
         stack.services.map { service in
             var spec = service.spec
             spec.taskTemplate.containerSpec?.image = "\(service.spec.pinnedImage.familiarName)@\(digest(digit))"
-            if spec.labels?[PinnedImage.builtLabel] != nil { spec.labels?[PinnedImage.stagingBuildLabel] = record }
+            if spec.labels?[Label.built.name] != nil { spec.labels?[Label.stagingBuild.name] = record }
             return spec
         }
     }

@@ -7,7 +7,7 @@ import Testing
 @Suite struct PortAddressesTests {
     private func read(local: String? = nil, other: String? = nil) -> PortAddresses {
         var spec = ServiceSpec(name: "a", taskTemplate: TaskSpec(containerSpec: nil))
-        spec.labels = [PortAddresses.localLabel: local, PortAddresses.label: other].compactMapValues(\.self)
+        spec.labels = [Label.localPorts.name: local, Label.portAddresses.name: other].compactMapValues(\.self)
         return PortAddresses(of: spec)
     }
 

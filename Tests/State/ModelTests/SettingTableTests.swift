@@ -8,21 +8,6 @@ import Testing
 @Suite struct SettingTableTests {
     private static let sources = Project.root + "/Sources"
 
-    /// Labels of the cluster, nodes, volumes, secrets and configs, and the beginnings of labels. No service gets anything from them.
-    private static let otherLabels: Set = [
-        "martlet.", "martlet.allow", "martlet.deny", "martlet.scale.", "martlet.volume.", "martlet.volume.owner",
-        "martlet.volume.target", "martlet.volume.set-aside", "martlet.drill", "martlet.shared", "martlet.ssh",
-        "martlet.availability-after-reboot", "martlet.drain.stop-all", "martlet.version", "martlet.version-of",
-        "martlet.volume.unfinished-clone", "martlet.site", "martlet.invalid", "martlet.backup.reminder",
-        "martlet.volume.filled", "martlet.volume.compared", "martlet.volume.renewal", "martlet.volume.previous",
-    ]
-
-    private func texts(below path: String) throws -> [String] {
-        guard Files.isDirectory(path) else { return path.hasSuffix(".swift") ? [try Files.readText(path)] : [] }
-        return try Files.list(path).filter { $0 != "Settings" || !path.hasSuffix("/Model") }
-            .flatMap { try texts(below: "\(path)/\($0)") }
-    }
-
     /// The string literals in the lines of a file that contain one of the marks.
     private func literals(in file: String, besideAnyOf marks: [String]) throws -> Set<String> {
         var found = Set<String>()
@@ -35,18 +20,6 @@ import Testing
             }
         }
         return found
-    }
-
-    @Test func everyLabelInTheSourcesHasARow() throws {
-        var labels = Set<String>()
-        for text in try texts(below: Self.sources) {
-            for piece in text.utf8.split(separator: UInt8(ascii: "\"")) where piece.starts(with: "martlet.".utf8) {
-                labels.insert(
-                    String(decoding: piece.prefix { $0.isAlphanumeric || "-.".utf8.contains($0) }, as: UTF8.self))
-            }
-        }
-        #expect(labels.count > 50)
-        #expect(labels.subtracting(Self.otherLabels).filter { SettingTable.labels[$0] == nil } == [])
     }
 
     @Test func membersOfServicesAndStackSettingsAreThoseOfTheTables() {

@@ -58,9 +58,9 @@ struct StopSequenceTests {
         var task = ClusterTask(
             id: "t", createdAt: .zero, spec: TaskSpec(containerSpec: ContainerSpec(image: "a")), serviceID: "s",
             serviceName: "shop_web", slot: 1)
-        task.labels = [StackLabel.name: "shop", StackLabel.dependsOn: "cache,db"]
+        task.labels = [StackLabel.name: "shop", Label.dependsOn.name: "cache,db"]
         #expect(task.dependencies == ["shop_cache", "shop_db"])
-        task.serviceLabels = [StackLabel.dependsOn: "db"]
+        task.serviceLabels = [Label.dependsOn.name: "db"]
         #expect(task.dependencies == ["shop_db"])
     }
 }

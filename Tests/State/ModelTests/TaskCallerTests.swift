@@ -23,7 +23,7 @@ import Testing
                 engine: .init(engineVersion: "1")), status: NodeStatus(state: .down, address: "192.0.2.1"))
     }
 
-    @Test(arguments: [[:], [DiscoveryLabel.enable: "false"]])
+    @Test(arguments: [[:], [Label.discovery.name: "false"]])
     func aServiceWithoutTheLabelStaysAsItIs(labels: [String: String]) {
         #expect(task(labels).spec == TaskSpec(containerSpec: ContainerSpec(image: "i")))
         #expect(TaskCaller(task(labels)) == nil)
@@ -31,7 +31,7 @@ import Testing
 
     @Test func theVariablesReplaceThoseOfTheService() {
         let task = task(
-            [DiscoveryLabel.enable: "true", StackLabel.name: "shop"], env: ["CONSUL_HTTP_ADDR=old", "A=1"])
+            [Label.discovery.name: "true", StackLabel.name: "shop"], env: ["CONSUL_HTTP_ADDR=old", "A=1"])
         #expect(
             task.spec.containerSpec?.env == [
                 "A=1", "CONSUL_HTTP_ADDR=127.0.0.1:8500", "MARTLET_KEY_PREFIX=martlet/stacks/shop/",
@@ -48,7 +48,7 @@ import Testing
 
     @Test func grantsNameKeysPrefixesAndServices() throws {
         let labels = [
-            DiscoveryLabel.enable: "true", "martlet.discovery.keys.read": "one, tree/,flag-*",
+            Label.discovery.name: "true", "martlet.discovery.keys.read": "one, tree/,flag-*",
             "martlet.discovery.services.write": "db",
         ]
         let policy = try #require(TaskCaller(task(labels))).policy
@@ -70,7 +70,7 @@ import Testing
     }
 
     @Test func aNodeForwardsOnlyForItsOwnTasksUntilTheyExit() {
-        var task = task([DiscoveryLabel.enable: "true"])
+        var task = task([Label.discovery.name: "true"])
         let own = node("n1")
         task.desiredState = .shutdown
         #expect(TaskCaller(task, forwardedBy: own)?.owner == .service("web"))

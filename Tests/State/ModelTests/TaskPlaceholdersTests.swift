@@ -44,7 +44,7 @@ import Testing
         var task = ClusterTask(
             id: "t1", createdAt: .zero, spec: TaskSpec(containerSpec: nil), serviceID: "s1", serviceName: "web", slot: 3
         )
-        task.labels = isPlugin ? [CSILabel.plugin: "disks"] : [:]
+        task.labels = isPlugin ? [Label.csiPlugin.name: "disks"] : [:]
         let expanded = try container.expanded(for: TaskPlaceholders(task, nodeID: "n1", node: nil))
         #expect(expanded.command == (isPlugin ? ["n1"] : container.command))
         #expect(expanded.args == (isPlugin ? ["--nodeid=n1"] : container.args))

@@ -56,13 +56,13 @@ import Testing
     }
 
     @Test func denialOfAStackAppliesOnlyToItsOwnTeam() {
-        let (db, denial) = (service("shop_db", team: "red"), [PolicyLabels.stackDenial: "incoming"])
+        let (db, denial) = (service("shop_db", team: "red"), [Label.denyStack.name: "incoming"])
         #expect(clients(db, service("shop_web", team: "red", denial)) == [])
         #expect(clients(db, service("shop_web", team: "blue", denial)) == ["shop_web"])
     }
 
     @Test func serviceCannotLoosenTheDenialOfTheCluster() {
-        for labels in [[Self.from: "any"], [PolicyLabels.mode: "record"], [PolicyLabels.stackDenial: "record"]] {
+        for labels in [[Self.from: "any"], [Label.allowMode.name: "record"], [Label.denyStack.name: "record"]] {
             #expect(clients(service("s_db", labels), service("web")) == ["web"])
             #expect(clients(service("s_db", labels), service("web"), denial: .incoming) == [])
         }
@@ -70,8 +70,8 @@ import Testing
 
     @Test func sidecarsAndOneTimeCommandsCountAsTheirService() {
         let (sidecar, command) = (
-            service("s_side", [GroupLabels.besideLabel: "web"]),
-            service("s_run", [LifetimeLabel.commandService: "s_web"])
+            service("s_side", [Label.group.name: "web"]),
+            service("s_run", [Label.commandService.name: "s_web"])
         )
         #expect(
             clients(service("s_db", [Self.from: "side"]), service("s_web"), sidecar, command) == ["s_web", "s_run"])
@@ -92,7 +92,7 @@ import Testing
 
     @Test func suggestionAllowsRecordedConnectionsAndJoinsManyVisitors() throws {
         let all = policies([
-            service("s_db", [Self.from: "backup", PolicyLabels.mode: "record"]), service("s_web"), service("s_bad"),
+            service("s_db", [Self.from: "backup", Label.allowMode.name: "record"]), service("s_web"), service("s_bad"),
         ])
         func seen(_ client: PolicyPeer, _ port: String, isDenied: Bool = false) -> UnlistedConnection {
             UnlistedConnection(

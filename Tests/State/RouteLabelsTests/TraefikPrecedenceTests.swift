@@ -106,7 +106,7 @@ import Testing
         service.redirectsHTTP = true
         #expect(Self.routes(of: service) == ["a.test required open", "b.test off open"])
         #expect(TraefikRedirect.warnings(about: service, Self.settings).isEmpty)
-        service.spec.labels?[TraefikRedirect.label] = "false"
+        service.spec.labels?[Label.traefikRedirect.name] = "false"
         #expect(Self.routes(of: service) == ["a.test optional open", "b.test off open"])
     }
 

@@ -32,7 +32,7 @@ public struct OtherServer: Sendable {
         return EngineError(
             .conflict,
             "\(begin). A second server would corrupt them. Give this one a directory of its own, or free the files with \(remedy). "
-                + "If the program allows several servers, set the label \(VolumeLabel.allowsOverlap)=true")
+                + "If the program allows several servers, set the label \(Label.shareVolumes)=true")
     }
 }
 

@@ -7,20 +7,6 @@ import Platform
 /// Anonymous volumes of a stack pass to the next task, where they hide the files of a newer image. The node labels such
 /// a volume as outdated, and fills it again on request. The volumes of database servers are exempt from both.
 extension ContainerEngine {
-    private enum Label {
-        /// The `FileManifest.contentDigest` of the files that the volume was filled with.
-        static let filled = "martlet.volume.filled"
-        /// `IMAGE DIGEST`: the last image that was compared with the volume, and the digest of its files at the
-        /// volume's path.
-        static let compared = "martlet.volume.compared"
-        /// `REQUEST ARRIVAL`: the last `ContainerSpec.renewalLabel` that the volume has seen, and its `arrivedBy` at
-        /// that time.
-        static let renewal = "martlet.volume.renewal"
-        /// `REQUEST VOLUME INODE FILLED`: the last renewal, the volume and the directory that have the data from before it, and the
-        /// value of `filled` for that data.
-        static let previous = "martlet.volume.previous"
-    }
-
     /// Compares the anonymous volumes of a new container with its image. Call it before they are filled.
     ///
     /// The previous task still runs at this point, so reading the image adds no downtime. A failure does not stop the
@@ -35,7 +21,7 @@ extension ContainerEngine {
                 if let mount = mounts.first(where: { $0.volumeName == volume.name }) {
                     try await compare(volume.name, at: mount.target, with: record)
                 } else {
-                    try await volumes.relabel(volume.name) { $0[VolumeLabel.outdated] = nil }
+                    try await volumes.relabel(volume.name) { $0[Label.outdated.name] = nil }
                 }
             } catch {
                 log.warning("cannot compare a volume with its image", ["volume": volume.name, "error": "\(error)"])
@@ -56,25 +42,26 @@ extension ContainerEngine {
             defer { volumes.locks.leave(name) }
             guard let volume = volumes.volume(name), containerVolumes.holds[name] == nil else { continue }
             let mark = Self.renewalMark(of: volume, record)
-            let seen = volume.labels[Label.renewal]
+            let seen = volume.labels[Label.volumeRenewal.name]
             // Data that a restore has brought here may be older than the request, and must stay.
             let hasArrived = String(seen?.cut(byte: " ").after ?? "") != volume.arrivedBy ?? ""
             let files = Self.comparedFiles(of: volume, record)
             var labels = volume.labels
-            labels[Label.renewal] = mark
+            labels[Label.volumeRenewal.name] = mark
             if let request = Self.request(of: record), seen != mark, !hasArrived,
                 undone.map({ seen?.hasPrefix(bytes: $0) == true }) ?? true
             {
                 if let undone, let filled = try await returnData(of: volume, before: undone) {
-                    labels[Label.filled] = filled
-                    labels[Label.previous] = nil
-                    labels[VolumeLabel.outdated] =
+                    labels[Label.volumeFilled.name] = filled
+                    labels[Label.volumePrevious.name] = nil
+                    labels[Label.outdated.name] =
                         files == nil || files == filled ? nil : "\(volume.owner ?? ""):\(mount.target)"
-                } else if files != nil, undone == nil || files != labels[Label.filled] {
+                } else if files != nil, undone == nil || files != labels[Label.volumeFilled.name] {
                     let aside = try await setDataAside(of: volume)
-                    labels[Label.previous] = "\(request) \(aside) \(try inode(of: aside)) \(labels[Label.filled] ?? "")"
-                    labels[Label.filled] = files
-                    labels[VolumeLabel.outdated] = nil
+                    labels[Label.volumePrevious.name] =
+                        "\(request) \(aside) \(try inode(of: aside)) \(labels[Label.volumeFilled.name] ?? "")"
+                    labels[Label.volumeFilled.name] = files
+                    labels[Label.outdated.name] = nil
                 }
             }
             try await volumes.relabel(name) { $0 = labels }
@@ -96,7 +83,7 @@ extension ContainerEngine {
     private func compare(_ name: String, at target: String, with record: ContainerRecord) async throws {
         guard let volume = volumes.volume(name) else { return }
         let (root, data) = (paths(record.id).root, volumes.local.data(name))
-        let (known, filled) = (Self.comparedFiles(of: volume, record), volume.labels[Label.filled])
+        let (known, filled) = (Self.comparedFiles(of: volume, record), volume.labels[Label.volumeFilled.name])
         // Earlier versions have noted nothing. The root of the running task shows what its image has at the path.
         let running = containerVolumes.mounting(name).first.map { paths($0).root }
         let (files, first, isNew) = try await runOnThread(named: "volume-compare") {
@@ -106,10 +93,10 @@ extension ContainerEngine {
             return (files, try filled ?? running.map { try Self.digest(of: target, in: $0) ?? "" } ?? files, false)
         }
         try await volumes.relabel(name) { labels in
-            labels[Label.filled] = first
-            labels[Label.compared] = files.map { "\(Self.imageName(of: record)) \($0)" }
-            labels[VolumeLabel.outdated] = files == nil || files == first ? nil : "\(volume.owner ?? ""):\(target)"
-            if isNew { labels[Label.renewal] = Self.renewalMark(of: volume, record) }
+            labels[Label.volumeFilled.name] = first
+            labels[Label.volumeCompared.name] = files.map { "\(Self.imageName(of: record)) \($0)" }
+            labels[Label.outdated.name] = files == nil || files == first ? nil : "\(volume.owner ?? ""):\(target)"
+            if isNew { labels[Label.volumeRenewal.name] = Self.renewalMark(of: volume, record) }
         }
     }
 
@@ -123,9 +110,9 @@ extension ContainerEngine {
 
     /// Gives a volume the data that it had before a renewal. The volume that was set aside keeps the later data.
     ///
-    /// - Returns: the value of `Label.filled` for that data; nil if it is gone or in use.
+    /// - Returns: the value of `Label.volumeFilled` for that data; nil if it is gone or in use.
     private func returnData(of volume: Volume, before request: String) async throws -> String? {
-        let words = (volume.labels[Label.previous] ?? "").words.map(String.init)
+        let words = (volume.labels[Label.volumePrevious.name] ?? "").words.map(String.init)
         guard words.count >= 3, words[0] == request, words[1] != volume.name else { return nil }
         let (aside, directory, filled) = (words[1], words[2], words.dropFirst(3).first ?? "")
         // The daemon may have stopped between the exchange and the change of the labels.
@@ -168,7 +155,7 @@ extension ContainerEngine {
     /// The digest of the files that the container's image has for the volume; nil if it has none, or was not compared
     /// last.
     private static func comparedFiles(of volume: Volume, _ record: ContainerRecord) -> String? {
-        volume.labels[Label.compared]?.after(bytes: imageName(of: record) + " ").map(String.init)
+        volume.labels[Label.volumeCompared.name]?.after(bytes: imageName(of: record) + " ").map(String.init)
     }
 
     private static func imageName(of record: ContainerRecord) -> String { String(record.image.description.suffix(16)) }

@@ -114,7 +114,7 @@ extension VolumeStore {
         let name = "\(stem).\(NodeVolume.SetAside.suffix(at: now))"
         var aside = volume.independent(
             named: self.volume(name) == nil ? name : "\(name)-\(Identifier.randomHex(bytes: 3))")
-        aside.labels[Volume.setAsideLabel] = reason.rawValue
+        aside.labels[Label.setAside.name] = reason.rawValue
         return aside
     }
 }

@@ -219,7 +219,7 @@ package final class ContainerVolumes: Sendable {
             let problem = try await runOnThread(named: "volume-seed") {
                 try volume.prepare(in: folder, isPlain: isPlain, earlierSeed: earlierSeeds[name])
             }
-            try await store.relabel(name) { $0[VolumeLabel.outdated] = problem }
+            try await store.relabel(name) { $0[Label.outdated.name] = problem }
         }
     }
 

@@ -14,11 +14,11 @@ extension VolumeStore {
     }
 
     private func volume(ownedBy owner: String, at target: String) -> Volume? {
-        all.first { $0.owner == owner && $0.labels[Volume.targetLabel]?.hasSameBytes(as: target) == true }
+        all.first { $0.owner == owner && $0.labels[Label.volumeTarget.name]?.hasSameBytes(as: target) == true }
     }
 
     func targets(ownedBy owner: String) -> [String] {
-        all.filter { $0.owner == owner }.compactMap { $0.labels[Volume.targetLabel] }
+        all.filter { $0.owner == owner }.compactMap { $0.labels[Label.volumeTarget.name] }
     }
 
     /// The name of the owner's volume for a target.
@@ -29,6 +29,6 @@ extension VolumeStore {
 
 extension Volume {
     static func labels(ownedBy owner: String, at target: String) -> [String: String] {
-        [ownerLabel: owner, targetLabel: target]
+        [Label.volumeOwner.name: owner, Label.volumeTarget.name: target]
     }
 }

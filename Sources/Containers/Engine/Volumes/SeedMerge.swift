@@ -29,7 +29,7 @@ struct SeedMerge: Sendable {
     /// - Parameters:
     ///   - writes: see `VolumeSeed.updates`. Without it, the versions are only compared.
     ///   - assumed: returns the files that a volume without a record was filled with.
-    /// - Returns: the value of `VolumeLabel.outdated`; nil if the volume has all of the project's changes.
+    /// - Returns: the value of `Label.outdated`; nil if the volume has all of the project's changes.
     func run(writes: Bool, assumed: () throws -> FileManifest) throws -> String? {
         let stored = try? JSON.decode(Record.self, from: Files.read(record, limit: Self.recordBytes))
         if stored?.layer == source { return nil }

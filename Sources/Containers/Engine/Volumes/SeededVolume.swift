@@ -30,7 +30,7 @@ struct SeededVolume: Sendable {
     /// - Parameters:
     ///   - folder: the directory with the volume's description.
     ///   - earlierSeed: the source with which an earlier container has mounted the volume.
-    /// - Returns: the value of `VolumeLabel.outdated`; nil if the volume has all of the project's changes.
+    /// - Returns: the value of `Label.outdated`; nil if the volume has all of the project's changes.
     func prepare(in folder: String, isPlain: Bool, earlierSeed: String?) throws -> String? {
         if isFile { return try updateFile() ? nil : subpath }
         let wasFilledHere = Files.exists(folder + "/seeded")

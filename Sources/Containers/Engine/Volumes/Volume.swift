@@ -6,13 +6,6 @@ public import Platform
 public struct Volume: Codable, Sendable, Equatable {
     /// Marks volumes that were made without a name (Engine API 1.42).
     public static let anonymousLabel = NodeVolume.anonymousLabel
-    /// On an anonymous volume that outlives its container: see `ContainerSpecification.volumeOwner`.
-    static let ownerLabel = NodeVolume.ownerLabel
-    /// On the same volume: where its owner's containers mount it.
-    static let targetLabel = NodeVolume.targetLabel
-
-    /// On a volume that was given another name: see `NodeVolume.SetAside`.
-    static let setAsideLabel = "martlet.volume.set-aside"
 
     public var name: String
     /// `local`, or the name of a `VolumeDriver` or a plugin.
@@ -36,20 +29,20 @@ public struct Volume: Codable, Sendable, Equatable {
     var isLocal: Bool { driver == "local" }
     /// Whether its data is a folder on a disk of this node.
     var isOnNode: Bool { isLocal && options.isEmpty || lineage != nil }
-    public var setAside: NodeVolume.SetAside? { labels[Self.setAsideLabel].flatMap(NodeVolume.SetAside.init) }
+    public var setAside: NodeVolume.SetAside? { labels[Label.setAside.name].flatMap(NodeVolume.SetAside.init) }
     /// Whether it was created without a name.
     public var isAnonymous: Bool { labels[Self.anonymousLabel] != nil }
     /// The owner of an anonymous volume that passes from one container to the next.
-    public var owner: String? { isAnonymous ? labels[Self.ownerLabel] : nil }
+    public var owner: String? { isAnonymous ? labels[Label.volumeOwner.name] : nil }
     /// The path at which the containers of that owner mount it.
-    public var ownerTarget: String? { owner == nil ? nil : labels[Self.targetLabel] }
+    public var ownerTarget: String? { owner == nil ? nil : labels[Label.volumeTarget.name] }
 
     /// The description of a second volume with the same data. It keeps its team, and belongs to no slot or stack.
     public func independent(named name: String) -> Volume {
         var volume = self
         (volume.name, volume.arrivedBy) = (name, nil)
         volume.labels = labels.filter {
-            !VolumeLabel.isReserved($0.key) && ![StackLabel.name, VolumeLabel.outdated].contains($0.key)
+            !VolumeLabel.isReserved($0.key) && ![StackLabel.name, Label.outdated.name].contains($0.key)
         }
         return volume
     }

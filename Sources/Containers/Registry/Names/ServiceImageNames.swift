@@ -236,12 +236,12 @@ package struct ServiceImageNames: Sendable {
             choice.current = image(service).digest
             choice.isForced = spec.task?.forceUpdate ?? 0 != service.spec.taskTemplate.forceUpdate ?? 0
         }
-        choice.isBuiltByStack = spec.labels?[PinnedImage.builtLabel] != nil
-        choice.isStagingBuild = spec.labels?[PinnedImage.stagingBuildLabel] != nil
+        choice.isBuiltByStack = spec.labels?[Label.built.name] != nil
+        choice.isStagingBuild = spec.labels?[Label.stagingBuild.name] != nil
         let services: [Service] = await ask("/services", [("image", name), ("latest", "1")]) ?? []
         let others = services.filter { $0.id != service?.id && image($0).familiarName == name }
         choice.others = others.sorted { $0.updatedAt > $1.updatedAt }.compactMap { image($0).digest }
-        choice.isBuiltForOthers = others.contains { $0.spec.labels?[PinnedImage.builtLabel] != nil }
+        choice.isBuiltForOthers = others.contains { $0.spec.labels?[Label.built.name] != nil }
         var seen: Set<String> = []
         let digests = ([choice.current].compactMap { $0 } + choice.others).filter { seen.insert($0).inserted }
         let query: [(String, String?)] = [("name", name)] + digests.prefix(Limits.digests).map { ("digest", $0) }

@@ -122,10 +122,10 @@ struct VolumeSaver: Sendable {
         guard result.exitCode != 0 else { return }
         let how =
             result.isTimedOut
-            ? "took longer than its \(BackupLabel.timeout) of \(timeout.components.seconds) s"
+            ? "took longer than its \(Label.backupTimeout) of \(timeout.components.seconds) s"
             : "exited with code \(result.exitCode)"
         let output = String(decoding: result.output, as: UTF8.self).words.joined(separator: " ")
-        throw EngineError(.runtime, "\(BackupLabel.command) \(how)" + (output.isEmpty ? "" : ": \(output)"))
+        throw EngineError(.runtime, "\(Label.backupCommand) \(how)" + (output.isEmpty ? "" : ": \(output)"))
     }
 
     /// Takes the snapshots, and brings the backups of the plain volumes to the same moment.

@@ -20,12 +20,12 @@ public enum CSIContainers {
             (container.mounts[place].source, container.mounts[place].volume) = (engineName(of: mount.source ?? ""), use)
         }
         // A leader of an earlier version has not checked who may set the label.
-        guard let name = task.labels?[CSILabel.plugin], task.spec.containerSpec?.mayMount == true else { return }
+        guard let name = task.labels?[Label.csiPlugin.name], task.spec.containerSpec?.mayMount == true else { return }
         var shared = ContainerMount(type: "volume", source: pluginPrefix + name, target: folder)
         (shared.volume, shared.propagation) = (use, "rshared")
         container.mounts += [shared, ContainerMount(type: "tmpfs", target: Files.parent(of: socket))]
         container.environment.insert("CSI_ENDPOINT=unix://\(socket)", at: 0)
-        container.labels[CSILabel.type] = task.labels?[CSILabel.type] ?? "monolith"
+        container.labels[Label.csiType.name] = task.labels?[Label.csiType.name] ?? "monolith"
     }
 
     /// The name of the engine's volume for a CSI volume.

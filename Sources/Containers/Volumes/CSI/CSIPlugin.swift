@@ -32,7 +32,7 @@ struct CSIPlugin: Sendable {
 
     /// Asks a plugin that has started what it can do.
     ///
-    /// - Parameter type: one of `CSILabel.types`.
+    /// - Parameter type: the value of `Label.csiType`.
     init(_ report: CSINode.Plugin, type: String, client: CSIClient) async throws {
         (self.report, self.client) = (report, client)
         // A plugin that is ready may leave the field out.

@@ -37,7 +37,7 @@ actor CSIPlugins {
         do {
             ready[container.id] = try await CSIPlugin(
                 CSINode.Plugin(name: name, instance: container.id),
-                type: container.specification.labels[CSILabel.type] ?? "",
+                type: container.specification.labels[Label.csiType.name] ?? "",
                 client: CSIClient(socket: CSIContainers.socket(of: pid), loop: loop))
             log.info("plugin ready", ["plugin": name])
         } catch {

@@ -55,7 +55,7 @@ extension VolumeParts {
             // The pool may have to grow, which must not lengthen the pause.
             for clone in clones {
                 var unfinished = NodeVolume(clone.volume)
-                unfinished.labels = [SnapshotIndex.unfinishedCloneLabel: ""]
+                unfinished.labels = [Label.unfinishedClone.name: ""]
                 try await pool.change(clone.volume.lineage ?? "", describedAs: unfinished) { _ in }
             }
             let copyAll = { @Sendable in for clone in clones { try await copyData(to: clone) } }
@@ -88,9 +88,6 @@ extension VolumeParts {
 }
 
 extension SnapshotIndex {
-    /// It is in the description, because that is written with the first index.
-    fileprivate static let unfinishedCloneLabel = "martlet.volume.unfinished-clone"
-
     /// Whether it belongs to a clone whose volume may not be installed yet.
-    var isUnfinishedClone: Bool { volume.labels?[Self.unfinishedCloneLabel] != nil }
+    var isUnfinishedClone: Bool { volume.labels?[Label.unfinishedClone.name] != nil }
 }

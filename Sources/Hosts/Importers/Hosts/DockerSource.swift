@@ -118,7 +118,8 @@ package struct DockerSource: Sendable {
         }
 
         func logIn(to node: Node) async throws -> Shell {
-            try await logIn(to: node.sshDestination(user: node.spec.labels?[Node.sshLabel] == nil ? user : source.user))
+            try await logIn(
+                to: node.sshDestination(user: node.spec.labels?[Label.ssh.name] == nil ? user : source.user))
         }
 
         func logIn(to address: String) async throws -> Shell {

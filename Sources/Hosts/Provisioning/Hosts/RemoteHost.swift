@@ -68,7 +68,7 @@ struct RemoteHost: Sendable {
 
 extension Node {
     var sshAdvice: String {
-        "To change how the node is reached, run 'clusterctl node update \(id) --label-add \(Self.sshLabel)=USER@HOST'."
+        "To change how the node is reached, run 'clusterctl node update \(id) --label-add \(Label.ssh)=USER@HOST'."
     }
 }
 

@@ -286,7 +286,7 @@ package struct Provisioner: Sendable {
                     "\(host.name) has joined, but is not ready", hint: "Run 'clusterctl doctor' on that host.")
             }
             try await cluster.changeNode(id) {
-                $0.labels = ($0.labels ?? [:]).merging([Node.sshLabel: host.name]) { $1 }
+                $0.labels = ($0.labels ?? [:]).merging([Label.ssh.name: host.name]) { $1 }
             }
             progress.show(host.name, "ready as the \(node.spec.role.rawValue) \(node.displayName)")
             return id

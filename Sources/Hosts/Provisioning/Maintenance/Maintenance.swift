@@ -156,9 +156,8 @@ package struct Maintenance: Sendable {
     @discardableResult
     private func reboot(_ node: Node, on host: RemoteHost, unlockKey: String) async throws -> HostSurvey {
         try await cluster.changeNode(node.id) { spec in
-            spec.labels = (spec.labels ?? [:]).merging([Node.rebootLabel: spec.availability.rawValue]) { first, _ in
-                first
-            }
+            let note = [Label.availabilityAfterReboot.name: spec.availability.rawValue]
+            spec.labels = (spec.labels ?? [:]).merging(note) { first, _ in first }
             spec.availability = .drain
         }
         do {
@@ -194,7 +193,8 @@ package struct Maintenance: Sendable {
     private func activate(_ node: Node) async throws {
         try await wait(node, "activating") {
             try await cluster.changeNode(node.id) { spec in
-                let former = spec.labels?.removeValue(forKey: Node.rebootLabel).flatMap(NodeAvailability.init)
+                let former = spec.labels?.removeValue(forKey: Label.availabilityAfterReboot.name).flatMap(
+                    NodeAvailability.init)
                 if let former, spec.availability == .drain { spec.availability = former }
             }
             return nil

@@ -34,10 +34,10 @@ struct CopyMounts {
     /// The labels of a new volume.
     static func labels(_ original: [String: String]?, for drill: Drill) -> [String: String] {
         var labels = (original ?? [:]).filter {
-            !VolumeLabel.isReserved($0.key) && !$0.key.hasPrefix(bytes: "martlet.")
+            !VolumeLabel.isReserved($0.key) && !$0.key.hasPrefix(bytes: Label.namespace)
         }
         labels[StackLabel.name] = drill.copyName
-        labels[Drill.volumeLabel] = drill.id
+        labels[Label.drill.name] = drill.id
         return labels
     }
 

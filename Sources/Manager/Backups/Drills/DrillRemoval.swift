@@ -46,7 +46,7 @@ struct DrillRemoval {
     private func owner(of object: some ClusterObject) -> String? { owner(id: object.id, name: object.name) }
 
     private func owner(ofVolume volume: NodeVolume) -> String? {
-        unneeded(volume.drillID) ?? abandoned.first { $0.id == volume.labels?[Drill.volumeLabel] }?.id
+        unneeded(volume.drillID) ?? abandoned.first { $0.id == volume.labels?[Label.drill.name] }?.id
     }
 
     private func unneeded(_ id: String?) -> String? {

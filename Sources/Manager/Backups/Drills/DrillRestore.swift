@@ -70,7 +70,7 @@ enum DrillRestore {
             var volume = NodeVolume(name: name, labels: CopyMounts.labels(row.volume.labels, for: drill))
             volume.size = row.volume.size
             // The others are excluded by the labels of their services, which the owner of a second stack can change.
-            if site.serviceIDs.isEmpty { volume.labels?[BackupLabel.include] = "false" }
+            if site.serviceIDs.isEmpty { volume.labels?[Label.backup.name] = "false" }
             return volume
         }
     }
@@ -124,7 +124,7 @@ enum DrillRestore {
                 service.spec.taskTemplate.placement = placement
             } else if service.spec.group == nil, !volumes.isEmpty {
                 // A constraint would keep the volumes of a second stack from ever moving.
-                service.spec.labels?[VolumeLabel.group] = volumes
+                service.spec.labels?[Label.volumeGroup.name] = volumes
             }
             try transaction.put(service)
         }

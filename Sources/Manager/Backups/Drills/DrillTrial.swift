@@ -92,12 +92,12 @@ struct DrillTrial {
             isComplete = false
             if let last, let failure = last.failure {
                 guard !hasHealthCheck(service), last.time - since < Limits.checkPatience else {
-                    throw Refusal(.invalid, "\(BackupLabel.check) of \(name) \(failure)")
+                    throw Refusal(.invalid, "\(Label.backupCheck) of \(name) \(failure)")
                 }
                 if now - last.time < Limits.checkPause { continue }
             }
             guard now - since <= Limits.checks else {
-                throw Refusal(.invalid, "\(BackupLabel.check) of \(name) has no result")
+                throw Refusal(.invalid, "\(Label.backupCheck) of \(name) has no result")
             }
             let request = DrillCheckRequest(command, in: task.status.containerStatus?.containerID ?? "")
             calls.append(.check(request, nodeID: nodeID, drillID: drill.id, serviceID: service.id))

@@ -9,13 +9,6 @@ package import Store
 
 /// Turns the settings of a service into those of its isolated copy. `StackCopy` supplies the mounts, networks and files. Pure.
 package struct ServiceCopy {
-    private static let keptLabels = Set(
-        Isolation.labelNames + PolicyLabels.names + [
-            PinnedImage.builtLabel, GroupLabels.orderLabel, GroupLabels.onceLabel, DiscoveryLabel.enable,
-            BackupLabel.excludeKeys,
-        ] + DiscoveryLimits.Kind.allCases.map(\.rawValue))
-    /// Labels with which the managers, proxies or catalogs would take the copy for the service itself.
-    private static let droppedPrefixes = ["martlet.", "traefik.", "com.docker.compose.", "SERVICE_"]
     private static let restartDelay: Duration = .seconds(2)
     private static let stopGrace: Duration = .seconds(1)
 
@@ -28,17 +21,19 @@ package struct ServiceCopy {
     /// - Parameter main: the name of the service's main service, if it is a member of a group.
     func spec(of service: Service, mounts: [Mount], networks: [NetworkAttachmentConfig], main: String?) -> ServiceSpec {
         let original = service.spec
+        var isolated = original
+        isolated.isolate(as: drill.keptName == nil ? .drill : .secondStack)
         let name = service.name ?? service.id
         var task = TaskSpec(
-            containerSpec: original.taskTemplate.containerSpec, resources: original.taskTemplate.resources,
+            containerSpec: isolated.taskTemplate.containerSpec, resources: original.taskTemplate.resources,
             restartPolicy: original.taskTemplate.restartPolicy, placement: original.taskTemplate.placement)
         task.containerSpec?.mounts = mounts.isEmpty ? nil : mounts
-        task.containerSpec?.labels = copiedLabels(from: original.taskTemplate.containerSpec?.labels)
+        task.containerSpec?.labels?[StackLabel.name] = drill.copyName
         // They have the passwords and addresses of another stack.
         let connected = Set(original.connectedVariables.map(\.variable))
         task.containerSpec?.secrets?.removeAll { $0.file?.variable.map(connected.contains) == true }
         task.containerSpec?.env?.removeAll { connected.contains(String($0.cut(byte: "=").before)) }
-        var labels = copiedLabels(from: original.labels)
+        var labels = isolated.labels ?? [:]
         if let group = original.group {
             labels[group.label] = main.flatMap { names[$0] }
         } else {
@@ -47,14 +42,12 @@ package struct ServiceCopy {
             task.containerSpec?.useOwnResolver()
         }
         for label in PolicyDirection.allCases.map(\.label) { labels[label] = labels[label].map(rules) }
-        labels[StackLabel.copyOf] = name
-        labels[BackupLabel.include] = "false"
-        labels[BackupLabel.load] = original.loadCommand
-        labels[PlacementLabels.priority] = "0"
-        if drill.keptName == nil {
-            labels[BackupLabel.check] = original.backupCheck
-            makeTemporary(&task, restarts: original.group?.role != .before)
-        }
+        labels[StackLabel.name] = drill.copyName
+        labels["SERVICE_IGNORE"] = "true"
+        labels[Label.copyOf.name] = name
+        labels[Label.backup.name] = "false"
+        labels[Label.priority.name] = "0"
+        if drill.keptName == nil { makeTemporary(&task, restarts: original.group?.role != .before) }
         var spec = ServiceSpec(name: names[name], labels: labels, taskTemplate: task, mode: .replicated(1))
         spec.endpointSpec = original.endpointSpec?.mode.map { EndpointSpec(mode: $0) }
         spec.isStopped = true
@@ -78,16 +71,6 @@ package struct ServiceCopy {
         task.containerSpec?.outOfMemoryScore = 1_000
     }
 
-    private func copiedLabels(from original: [String: String]?) -> [String: String] {
-        var labels = (original ?? [:]).filter { label in
-            Self.keptLabels.contains(label.key) || label.key.hasPrefix(bytes: ContainerSpec.optionLabelPrefix)
-                || !Self.droppedPrefixes.contains { label.key.hasPrefix(bytes: $0) }
-        }
-        labels[StackLabel.name] = drill.copyName
-        labels["SERVICE_IGNORE"] = "true"
-        return labels
-    }
-
     /// The rules of a network policy, with the copies in place of the stack and its services.
     private func rules(_ text: String) -> String {
         text.split(byte: ",").flatMap(\.words).map { rule -> String in
@@ -102,6 +85,6 @@ package struct ServiceCopy {
 }
 
 extension ServiceSpec {
-    /// The command of `BackupLabel.check`; nil if it has none.
-    var backupCheck: String? { labels?[BackupLabel.check].flatMap { $0.isEmpty ? nil : $0 } }
+    /// The command of `Label.backupCheck`; nil if it has none.
+    var backupCheck: String? { labels?[Label.backupCheck.name].flatMap { $0.isEmpty ? nil : $0 } }
 }

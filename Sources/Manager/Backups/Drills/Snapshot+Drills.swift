@@ -34,9 +34,6 @@ extension Snapshot {
 }
 
 extension Drill {
-    /// On its restored volumes: the ID of the drill.
-    static let volumeLabel = "martlet.drill"
-
     /// The ID of one of its objects. It is the same in each round, so a round that was committed in part can be repeated.
     func objectID(_ key: String) -> String {
         String((id + Digest.hex(Digest.sha256(key))).prefix(Identifier.length))
@@ -44,7 +41,7 @@ extension Drill {
 
     /// The name of the stack's service that a service of the copy stands for.
     func originalName(of service: Service) -> String {
-        service.spec.labels?[StackLabel.copyOf] ?? service.name ?? service.id
+        service.spec.labels?[Label.copyOf.name] ?? service.name ?? service.id
     }
 
     /// Decides the result. A second stack stays once its services were started, so that the user can look at it.

@@ -63,7 +63,7 @@ struct StackBackups {
         let taken = Set(service.mounts.filter { !$0.isAnonymous }.map(\.target.normalizedSource))
         let found = rows.compactMap { row -> (slot: Int, target: String, row: VolumeBackup)? in
             guard let slot = row.volume.owner.flatMap({ Self.number(of: $0, named: service.name) }),
-                let target = row.volume.labels?[NodeVolume.targetLabel]?.normalizedSource, !taken.contains(target),
+                let target = row.volume.labels?[Label.volumeTarget.name]?.normalizedSource, !taken.contains(target),
                 team?.mayMount(row.volume) ?? true
             else { return nil }
             return (slot, target, row)

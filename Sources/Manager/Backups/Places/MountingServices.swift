@@ -17,9 +17,9 @@ package struct MountingServices {
 
         package var writes: Bool { isOwner || (mounts + parts).contains { $0.readOnly != true } }
 
-        /// The paths in `BackupLabel.exclude`.
+        /// The paths in `Label.backupExclude`.
         var excludedPaths: [String] {
-            service.spec.labels?[BackupLabel.exclude]?.split(byte: ",").map { String($0).trimmed } ?? []
+            service.spec.labels?[Label.backupExclude.name]?.split(byte: ",").map { String($0).trimmed } ?? []
         }
 
         /// Whether the service archives the volume itself.
@@ -28,14 +28,14 @@ package struct MountingServices {
         /// Whether the service's labels say that the volume is backed up; nil if they say nothing.
         var backupChoice: Bool? {
             // A service that mounts only a part of a folder cannot exclude the rest.
-            if mounts.isEmpty, !parts.isEmpty, flag(BackupLabel.include) == false { return nil }
+            if mounts.isEmpty, !parts.isEmpty, flag(Label.backup.name) == false { return nil }
             // The label is split at commas, so a path that has one is compared in its pieces.
             let listed = "," + excludedPaths.map(\.normalizedSource).joined(separator: ",") + ","
             let isListed = mounts.contains { mount in
                 let pieces = mount.target.split(byte: ",").map { String($0).trimmed.normalizedSource }
                 return listed.cut(bytes: "," + pieces.joined(separator: ",") + ",").after != nil
             }
-            return isListed || isArchived ? false : flag(BackupLabel.include)
+            return isListed || isArchived ? false : flag(Label.backup.name)
         }
 
         func flag(_ label: String) -> Bool? { service.spec.labels?[label].flatMap(Bool.init) }

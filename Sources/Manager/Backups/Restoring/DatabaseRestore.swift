@@ -115,7 +115,7 @@ package struct DatabaseRestore {
         for (index, place) in places.enumerated() {
             let labels = place.record?.volume.labels ?? place.row?.volume.labels
             places[index].skipsPause =
-                (labels?[BackupLabel.pause] ?? service.spec.labels?[BackupLabel.pause]) == "false"
+                (labels?[Label.backupPause.name] ?? service.spec.labels?[Label.backupPause.name]) == "false"
         }
         return places
     }
@@ -188,9 +188,9 @@ package struct DatabaseRestore {
     /// The labels with which the dump can be loaded.
     package var remedy: String {
         let label =
-            service.spec.loadCommand == nil ? "the label \(BackupLabel.load) with a command that loads its dump" : nil
+            service.spec.loadCommand == nil ? "the label \(Label.backupLoad) with a command that loads its dump" : nil
         var mount: String?
-        if case .torn = outcome { mount = "\(BackupLabel.exclude)=PATH for the mount with the database's files" }
+        if case .torn = outcome { mount = "\(Label.backupExclude)=PATH for the mount with the database's files" }
         let labels = [label, mount].compactMap(\.self).joined(separator: ", and ")
         return "Give the service \(labels.isEmpty ? "a volume that has only the database's files" : labels)"
     }
@@ -227,5 +227,5 @@ package struct DatabaseRestore {
 
 extension NodeVolume {
     /// The path in the container of an anonymous volume.
-    fileprivate var anonymousPath: String? { target ?? labels?[NodeVolume.targetLabel] }
+    fileprivate var anonymousPath: String? { target ?? labels?[Label.volumeTarget.name] }
 }

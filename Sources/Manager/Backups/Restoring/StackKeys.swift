@@ -19,7 +19,7 @@ package enum StackKeys {
 
     /// Deletes the keys that services exclude from backups. For the state of a recovered cluster, which has all keys.
     package static func removeExcluded(from snapshot: Snapshot, through proposer: any Proposer) async throws {
-        for service in snapshot.all(Service.self, where: { $0.spec.labels?[BackupLabel.excludeKeys] != nil }) {
+        for service in snapshot.all(Service.self, where: { $0.spec.labels?[Label.excludeKeys.name] != nil }) {
             guard let owner = service.spec.keyOwner else { continue }
             for prefix in service.spec.excludedKeys {
                 try await KeyTransfer.removeKeys(below: owner.prefix + prefix, through: proposer)

@@ -5,7 +5,7 @@ import Planning
 import Platform
 import Store
 
-/// The commands that run before a group of volumes is saved: one for each of its services that has `BackupLabel.command`. Pure.
+/// The commands that run before a group of volumes is saved: one for each of its services that has `Label.backupCommand`. Pure.
 struct BackupCommands {
     /// A backup ends only when all its commands have ended, so a longer time needs `admin`.
     static let usualTimeout: Duration = .seconds(1_800)
@@ -62,21 +62,21 @@ struct BackupCommands {
 }
 
 extension ServiceSpec {
-    /// How long its `BackupLabel.command` may run.
+    /// How long its `Label.backupCommand` may run.
     ///
     /// - Throws: `Refusal` for a wrong label.
     func backupTimeout() throws(Refusal) -> Duration {
-        guard let text = labels?[BackupLabel.timeout] else { return BackupCommands.usualTimeout }
+        guard let text = labels?[Label.backupTimeout.name] else { return BackupCommands.usualTimeout }
         guard let time = Quantity.nanoseconds(text).map(Duration.nanoseconds),
             (.seconds(1)...BackupCommands.longestTimeout).contains(time)
         else {
             throw Refusal(
-                .invalid, "the label \(BackupLabel.timeout) must be a time from 1s to 6h, not '\(text.prefix(60))'")
+                .invalid, "the label \(Label.backupTimeout) must be a time from 1s to 6h, not '\(text.prefix(60))'")
         }
         return time
     }
 }
 
 extension Service {
-    package var backupCommand: String? { spec.labels?[BackupLabel.command].flatMap { $0.isEmpty ? nil : $0 } }
+    package var backupCommand: String? { spec.labels?[Label.backupCommand.name].flatMap { $0.isEmpty ? nil : $0 } }
 }

@@ -71,7 +71,7 @@ extension BackupSelection {
         let isInMemory = uses.flatMap(\.mounts).contains { $0.volumeOptions?.driverConfig?.options?["type"] == "tmpfs" }
         guard uses.contains(where: \.writes), !isInMemory else { return .noData }
         let choices =
-            uses.compactMap(\.backupChoice) + [labels[BackupLabel.include].flatMap(Bool.init)].compactMap(\.self)
+            uses.compactMap(\.backupChoice) + [labels[Label.backup.name].flatMap(Bool.init)].compactMap(\.self)
         return choices.contains(false) || needsLabel && choices.isEmpty ? .excluded : .leftOut(reason)
     }
 
@@ -121,11 +121,11 @@ extension BackupSelection {
         let paths = use.excludedPaths + use.mounts.prefix(1).map(\.target)
         let exclusion =
             use.mounts.isEmpty
-            ? "\(BackupLabel.include)=false" : "\(BackupLabel.exclude)=\(paths.joined(separator: ","))"
+            ? "\(Label.backup)=false" : "\(Label.backupExclude)=\(paths.joined(separator: ","))"
         let service = "the service \(use.service.name ?? "")"
         return switch reason {
         case .driver, .share: "\(fact). Save it in another way, and give \(service) the label \(exclusion)"
-        case .largeFolder: "\(fact). Give \(service) the label \(BackupLabel.include)=true to save it, or \(exclusion)"
+        case .largeFolder: "\(fact). Give \(service) the label \(Label.backup)=true to save it, or \(exclusion)"
         case .notRestored: fact
         }
     }

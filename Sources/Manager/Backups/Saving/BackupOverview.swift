@@ -177,7 +177,7 @@ package struct BackupOverview {
     /// See `BackupListing.unsavedPlaces`.
     var unsavedPlaces: Int? {
         guard snapshot.backupConfiguration == nil,
-            snapshot.all(Cluster.self).first?.spec.labels?[BackupLabel.reminder] != "false"
+            snapshot.all(Cluster.self).first?.spec.labels?[Label.backupReminder.name] != "false"
         else { return nil }
         let selection = BackupSelection(snapshot)
         let count = selection.volumes.count { record in

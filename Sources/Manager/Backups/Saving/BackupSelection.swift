@@ -51,7 +51,7 @@ package struct BackupSelection {
 
     /// Whether labels say that a volume is backed up; nil if they say nothing.
     func choice(for record: ClusterVolume) -> Bool? {
-        flag(BackupLabel.include, of: record, ofServices: services.uses(of: record).compactMap(\.backupChoice))
+        flag(Label.backup.name, of: record, ofServices: services.uses(of: record).compactMap(\.backupChoice))
     }
 
     private func flag(_ label: String, of record: ClusterVolume, ofServices values: [Bool]) -> Bool? {
@@ -106,7 +106,7 @@ package struct BackupSelection {
         if let name = commands.servicesWithoutTask.first?.name {
             throw Refusal(
                 .invalid,
-                "\(BackupLabel.command) of \(name) cannot run, because its task is not running. Start it, or remove the label"
+                "\(Label.backupCommand) of \(name) cannot run, because its task is not running. Start it, or remove the label"
             )
         }
         let items = group.map { record in
@@ -114,12 +114,12 @@ package struct BackupSelection {
                 backup.tag, BackupTag.make(BackupTag.volume, record.volume.name),
                 BackupTag.make(BackupTag.node, record.hostname),
             ]
-            let pauses = services.uses(of: record).compactMap { $0.flag(BackupLabel.pause) }
+            let pauses = services.uses(of: record).compactMap { $0.flag(Label.backupPause.name) }
             let last = snapshot.backups(of: record).last { stored.contains($0.id) }
             var item = VolumeBackupRequest.Item(
                 name: record.volume.name, tags: tags,
                 parent: last?.firstPassID.flatMap { stored.contains($0) ? $0 : nil } ?? last?.id,
-                mayPause: flag(BackupLabel.pause, of: record, ofServices: pauses) ?? !reliesOnCommands(record))
+                mayPause: flag(Label.backupPause.name, of: record, ofServices: pauses) ?? !reliesOnCommands(record))
             if record.id != only, hasSizeLimit(record) { item.sizeLimit = Self.folderSizeLimit }
             return item
         }

@@ -75,7 +75,7 @@ struct BackupSetup {
         try await api.update { transaction in
             guard var cluster = transaction.snapshot.all(Cluster.self).first else { return }
             var labels = cluster.spec.labels ?? [:]
-            labels[BackupLabel.reminder] = isOn ? nil : "false"
+            labels[Label.backupReminder.name] = isOn ? nil : "false"
             cluster.spec.labels = labels
             try transaction.put(cluster)
         }

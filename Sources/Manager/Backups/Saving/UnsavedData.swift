@@ -61,7 +61,7 @@ struct UnsavedData {
                 )
             let paths = (use.excludedPaths + use.mounts.prefix(1).map(\.target)).joined(separator: ",")
             return "the directory \(record.volume.name) \(fact). \(fix), or mount it read-only. The label "
-                + "\(BackupLabel.exclude)=\(paths) on the service \(use.service.name ?? "") turns this warning off"
+                + "\(Label.backupExclude)=\(paths) on the service \(use.service.name ?? "") turns this warning off"
         }
     }
 
@@ -70,7 +70,7 @@ struct UnsavedData {
             Self.keepsDataInMemory(service.spec) && service.spec.replicas != 0 && !service.spec.isJob
                 && service.spec.taskTemplate.clusterMounts.isEmpty && !service.spec.leavesDataBehind
                 && !Self.discardsItsFile(service.spec)
-                && isWanted(service, choice: service.spec.labels?[BackupLabel.include].flatMap(Bool.init))
+                && isWanted(service, choice: service.spec.labels?[Label.backup.name].flatMap(Bool.init))
         }
         guard !servers.isEmpty else { return [] }
         let records = snapshot.all(ClusterVolume.self) {
@@ -91,7 +91,7 @@ struct UnsavedData {
             let fix = own.isEmpty ? "Mount a volume at /data and start it" : "Start it"
             return
                 "the backup has no data of \(service.name ?? ""): the server keeps it in memory, and has written no file. "
-                + "\(fix) with --appendonly yes. If it is a cache, give it the label \(BackupLabel.include)=false"
+                + "\(fix) with --appendonly yes. If it is a cache, give it the label \(Label.backup)=false"
         }
     }
 

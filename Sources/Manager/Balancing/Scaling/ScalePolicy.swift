@@ -52,35 +52,16 @@ package struct ScalePolicy {
     let cooldown: Duration
 }
 
-/// The labels that scale a service.
-package enum ScaleLabel {
-    package static let prefix = ServiceSpec.scalePrefix
-    static let min = prefix + "min"
-    static let max = prefix + "max"
-    static let processor = prefix + "cpu"
-    static let memory = prefix + "memory"
-    static let metric = ScaleMetric.label
-    static let metricTarget = prefix + "metric.target"
-    package static let requests = prefix + "requests"
-    package static let schedule = prefix + "schedule"
-    package static let timeZone = prefix + "schedule.timezone"
-    static let cooldown = prefix + "cooldown"
-
-    static let all: Set<String> = [
-        min, max, processor, memory, metric, metricTarget, requests, schedule, timeZone, cooldown,
-    ]
-}
-
 extension ServiceSpec {
     /// The labels that say how, to see whether they have changed.
-    package var scaleLabels: [String: String] { (labels ?? [:]).filter { $0.key.hasPrefix(bytes: ScaleLabel.prefix) } }
+    package var scaleLabels: [String: String] { (labels ?? [:]).filter { $0.key.hasPrefix(bytes: Label.scalePrefix) } }
 
     /// Nil for what users scale themselves.
     ///
     /// - Throws: what is wrong with the labels.
     package func scalePolicy() throws(JobSchedule.Failure) -> ScalePolicy? {
         guard isScaled else { return nil }
-        if let unknown = scaleLabels.keys.sorted().first(where: { !ScaleLabel.all.contains($0) }) {
+        if let unknown = scaleLabels.keys.sorted().first(where: { Label.declaration(of: $0) == nil }) {
             throw Self.wrong(unknown, "does not exist. The manual lists all labels")
         }
         guard mode == nil || mode?.replicated != nil else {
@@ -91,23 +72,23 @@ extension ServiceSpec {
         guard !targets.isEmpty || schedule != nil else {
             throw JobSchedule.Failure(
                 description:
-                    "the labels \(ScaleLabel.prefix)* need one of \(ScaleLabel.processor), \(ScaleLabel.memory), "
-                    + "\(ScaleLabel.requests), \(ScaleLabel.metric) and \(ScaleLabel.schedule)")
+                    "the labels \(Label.scalePrefix)* need one of \(Label.scaleCPU), \(Label.scaleMemory), "
+                    + "\(Label.scaleRequests), \(Label.scaleMetric) and \(Label.scaleSchedule)")
         }
-        guard let highest = try number(ScaleLabel.max) ?? (targets.isEmpty ? Self.mostReplicas : nil) else {
+        guard let highest = try number(Label.scaleMax.name) ?? (targets.isEmpty ? Self.mostReplicas : nil) else {
             throw JobSchedule.Failure(
-                description: "the label \(ScaleLabel.max) is missing: it sets the maximum number of replicas")
+                description: "the label \(Label.scaleMax) is missing: it sets the maximum number of replicas")
         }
         // Tasks that do not run use nothing, so that nothing would bring them back.
-        let lowest = try number(ScaleLabel.min) ?? (targets.isEmpty ? 0 : 1)
-        guard lowest > 0 || targets.isEmpty else { throw Self.wrong(ScaleLabel.min, "must be 1 or more") }
+        let lowest = try number(Label.scaleMin.name) ?? (targets.isEmpty ? 0 : 1)
+        guard lowest > 0 || targets.isEmpty else { throw Self.wrong(Label.scaleMin.name, "must be 1 or more") }
         guard lowest <= highest else {
-            throw Self.wrong(ScaleLabel.min, "must not be greater than \(ScaleLabel.max)")
+            throw Self.wrong(Label.scaleMin.name, "must not be greater than \(Label.scaleMax)")
         }
         var cooldown = ScalePolicy.Defaults.cooldown
-        if let text = labels?[ScaleLabel.cooldown] {
+        if let text = labels?[Label.scaleCooldown.name] {
             guard let nanoseconds = Quantity.nanoseconds(text), nanoseconds <= 86_400_000_000_000 else {
-                throw Self.wrong(ScaleLabel.cooldown, "must be a duration such as 5m, at most 24h")
+                throw Self.wrong(Label.scaleCooldown.name, "must be a duration such as 5m, at most 24h")
             }
             cooldown = .nanoseconds(nanoseconds)
         }
@@ -131,43 +112,46 @@ extension ServiceSpec {
     private func scaleTargets() throws(JobSchedule.Failure) -> [ScalePolicy.Target] {
         let resources = taskTemplate.resources
         var targets: [ScalePolicy.Target] = []
-        if let share = try share(ScaleLabel.processor) {
+        if let share = try share(Label.scaleCPU.name) {
             let nanoCPUs = [resources?.reservations?.nanoCPUs, resources?.limits?.nanoCPUs].lazy.compactMap { $0 }
                 .first { $0 > 0 }
             guard let nanoCPUs else {
                 throw Self.wrong(
-                    ScaleLabel.processor,
+                    Label.scaleCPU.name,
                     "needs CPUs that are reserved or limited, such as --reserve-cpu 0.5 or deploy.resources")
             }
             targets.append(
                 .init(measure: .processor, perTask: Double(nanoCPUs) / 1e6 * share, name: "CPU", share: share))
         }
-        if let share = try share(ScaleLabel.memory) {
+        if let share = try share(Label.scaleMemory.name) {
             let bytes = [resources?.reservations?.memoryBytes, resources?.limits?.memoryBytes].lazy.compactMap { $0 }
                 .first { $0 > 0 }
             guard let bytes else {
                 throw Self.wrong(
-                    ScaleLabel.memory,
+                    Label.scaleMemory.name,
                     "needs memory that is reserved or limited, such as --reserve-memory 256M or deploy.resources")
             }
             targets.append(.init(measure: .memory, perTask: Double(bytes) * share, name: "memory", share: share))
         }
-        if let text = labels?[ScaleLabel.requests] {
+        if let text = labels?[Label.scaleRequests.name] {
             guard let target = Double(text), target > 0, target.isFinite else {
-                throw Self.wrong(ScaleLabel.requests, "must be the requests per second that each task should get")
+                throw Self.wrong(Label.scaleRequests.name, "must be the requests per second that each task should get")
             }
             targets.append(.init(measure: .requests, perTask: target, name: "requests per second", share: nil))
         }
-        if let text = labels?[ScaleLabel.metric] {
+        if let text = labels?[Label.scaleMetric.name] {
             let metric: ScaleMetric
-            do { metric = try ScaleMetric(text) } catch { throw Self.wrong(ScaleLabel.metric, "is wrong: \(error)") }
-            guard let target = labels?[ScaleLabel.metricTarget].flatMap({ Double($0) }), target > 0, target.isFinite
+            do { metric = try ScaleMetric(text) } catch {
+                throw Self.wrong(Label.scaleMetric.name, "is wrong: \(error)")
+            }
+            guard let target = labels?[Label.scaleMetricTarget.name].flatMap({ Double($0) }), target > 0,
+                target.isFinite
             else {
-                throw Self.wrong(ScaleLabel.metricTarget, "must be the target value of \(metric.name) per task")
+                throw Self.wrong(Label.scaleMetricTarget.name, "must be the target value of \(metric.name) per task")
             }
             targets.append(.init(measure: .metric, perTask: target, name: metric.name, share: nil))
-        } else if labels?[ScaleLabel.metricTarget] != nil {
-            throw Self.wrong(ScaleLabel.metricTarget, "needs the label \(ScaleLabel.metric)")
+        } else if labels?[Label.scaleMetricTarget.name] != nil {
+            throw Self.wrong(Label.scaleMetricTarget.name, "needs the label \(Label.scaleMetric)")
         }
         return targets
     }
@@ -183,17 +167,17 @@ extension ServiceSpec {
     }
 
     private func replicaSchedule() throws(JobSchedule.Failure) -> ReplicaSchedule? {
-        let zoneName = labels?[ScaleLabel.timeZone]
-        guard let text = labels?[ScaleLabel.schedule] else {
-            if zoneName != nil { throw Self.wrong(ScaleLabel.timeZone, "needs the label \(ScaleLabel.schedule)") }
+        let zoneName = labels?[Label.scaleTimeZone.name]
+        guard let text = labels?[Label.scaleSchedule.name] else {
+            if zoneName != nil { throw Self.wrong(Label.scaleTimeZone.name, "needs the label \(Label.scaleSchedule)") }
             return nil
         }
         let zone: TimeZoneRules
         do { zone = try .named(zoneName ?? "UTC") } catch {
-            throw Self.wrong(ScaleLabel.timeZone, "is wrong: \(error)")
+            throw Self.wrong(Label.scaleTimeZone.name, "is wrong: \(error)")
         }
         do { return try ReplicaSchedule(text, in: zone) } catch {
-            throw Self.wrong(ScaleLabel.schedule, "is wrong: \(error)")
+            throw Self.wrong(Label.scaleSchedule.name, "is wrong: \(error)")
         }
     }
 }

@@ -60,7 +60,7 @@ struct CSIVolumeRoutes: Sendable {
         guard snapshot.hasService(ofPlugin: plugin) else {
             throw Refusal(
                 .invalid,
-                "there is no CSI plugin '\(plugin.prefix(64))'. Deploy it as a service with the label \(CSILabel.plugin)"
+                "there is no CSI plugin '\(plugin.prefix(64))'. Deploy it as a service with the label \(Label.csiPlugin)"
             )
         }
         if let twin = snapshot.volumes(named: name).first {

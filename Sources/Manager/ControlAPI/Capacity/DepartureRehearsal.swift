@@ -66,7 +66,7 @@ struct DepartureRehearsal {
             if case .drain(let stopsAll) = kind {
                 node.spec.availability = .drain
                 var labels = node.spec.labels ?? [:]
-                labels[VolumeLabel.stopsAll] = stopsAll ? "true" : nil
+                labels[Label.drainStopsAll.name] = stopsAll ? "true" : nil
                 node.spec.labels = labels
             } else {
                 node.status = NodeStatus(state: .down, address: node.status.address)

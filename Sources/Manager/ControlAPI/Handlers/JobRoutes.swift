@@ -64,8 +64,8 @@ struct JobRoutes: Sendable {
         let labels = service.spec.labels
         let due = (try? service.spec.schedule())?.next(after: max(api.now(), service.jobStatus?.dueUntil ?? .zero))
         return JobSummary(
-            id: service.id, name: service.name ?? "", schedule: labels?[ScheduleLabel.schedule],
-            timeZone: labels?[ScheduleLabel.timeZone], nextRun: due, parameters: labels?[JobParameters.label],
+            id: service.id, name: service.name ?? "", schedule: labels?[Label.schedule.name],
+            timeZone: labels?[Label.scheduleTimeZone.name], nextRun: due, parameters: labels?[Label.jobParameters.name],
             image: service.spec.taskTemplate.containerSpec?.image,
             runs: (service.jobRuns ?? []).map { run in
                 run.isOver ? run : run.noting(snapshot.tasks(ofService: service.id))

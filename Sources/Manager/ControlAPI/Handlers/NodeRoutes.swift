@@ -110,8 +110,8 @@ struct NodeRoutes: Sendable {
                 try Self.check(name, isFreeFor: node, in: transaction.snapshot)
             }
             (node.spec, node.specBase) = (spec, node.version)
-            if spec.availability != .drain { node.spec.labels?[VolumeLabel.stopsAll] = nil }
-            if spec.availability != .drain { node.spec.labels?[Node.rebootLabel] = nil }
+            if spec.availability != .drain { node.spec.labels?[Label.drainStopsAll.name] = nil }
+            if spec.availability != .drain { node.spec.labels?[Label.availabilityAfterReboot.name] = nil }
             try view.check(.write, .node, with: spec.labels)
             try transaction.put(node)
         }

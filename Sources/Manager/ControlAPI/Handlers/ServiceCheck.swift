@@ -111,7 +111,7 @@ extension ServiceCheck {
         /// The first of the labels `martlet.*` that the message names. The refusal of a single label always names it.
         private static func label(in message: String, of labels: [String: String]) -> SpecField? {
             let words = message.split { " =:,'".contains($0) }.map(String.init)
-            return words.first { $0.hasPrefix("martlet.") && labels[$0] != nil }.map(SpecField.label)
+            return words.first { $0.hasPrefix(Label.namespace) && labels[$0] != nil }.map(SpecField.label)
         }
 
         /// The object of that name, if the caller may read it.

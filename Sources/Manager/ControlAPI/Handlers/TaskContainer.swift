@@ -65,7 +65,7 @@ extension AccessView {
     /// Any deployer chooses such a name, so it never stands for what could be a service, a task or the ID of a container.
     private func task(withContainerName name: String, among tasks: [ClusterTask]) throws(Refusal) -> ClusterTask? {
         let services = snapshot.all(Service.self)
-        let named = services.filter { $0.spec.labels?[StackLabel.containerName] == name && !$0.spec.isOneTimeCommand }
+        let named = services.filter { $0.spec.labels?[Label.containerName.name] == name && !$0.spec.isOneTimeCommand }
         guard !named.isEmpty, name.utf8.count < 12 || !name.allSatisfy(\.isHexDigit),
             !services.contains(where: { (name + ".").hasPrefix(($0.name ?? "") + ".") })
         else { return nil }

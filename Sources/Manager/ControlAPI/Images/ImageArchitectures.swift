@@ -94,7 +94,7 @@ extension ClusterAPI {
             var image = service.spec.taskTemplate.image
             image.digest = image.digest ?? operations.imageDigest(of: image.familiarName)
             // A build does not exist yet.
-            if service.spec.labels?[PinnedImage.builtLabel] == nil {
+            if service.spec.labels?[Label.built.name] == nil {
                 service.spec = service.spec.pinning(image, unlessSameAs: former?.spec)
             }
             result.append(

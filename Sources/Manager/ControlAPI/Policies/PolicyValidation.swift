@@ -26,7 +26,7 @@ struct PolicyValidation {
             throw Refusal(
                 .invalid, "the label \(label) cannot be enforced on the host's network. Use an overlay network")
         }
-        if let group = spec.group, label != PolicyLabels.stackDenial {
+        if let group = spec.group, label != Label.denyStack.name {
             throw Refusal(.invalid, "the label \(label) belongs on \(group.service), whose network this service shares")
         }
         try checkStackDenial(of: service)
@@ -43,7 +43,7 @@ struct PolicyValidation {
                 $0.spec.stack == spec.stack && $0.spec.deniesForStack && $0.name != spec.name
                     && $0.team?.owns(spec.labels) != false
             }
-        return isDenied ? PolicyLabels.stackDenial : nil
+        return isDenied ? Label.denyStack.name : nil
     }
 
     private func checkStackDenial(of service: Service) throws(Refusal) {
@@ -51,7 +51,7 @@ struct PolicyValidation {
         guard let stack = service.spec.stack else {
             throw Refusal(
                 .invalid,
-                "the label \(PolicyLabels.stackDenial) needs a service in a stack. Use \(PolicyDirection.incoming.label)"
+                "the label \(Label.denyStack) needs a service in a stack. Use \(PolicyDirection.incoming.label)"
             )
         }
         let open = snapshot.all(Service.self) {
@@ -61,7 +61,7 @@ struct PolicyValidation {
         if let name = open.first?.name {
             throw Refusal(
                 .invalid,
-                "the label \(PolicyLabels.stackDenial) cannot be enforced for \(name), which is on the host's network")
+                "the label \(Label.denyStack) cannot be enforced for \(name), which is on the host's network")
         }
     }
 
@@ -72,7 +72,7 @@ struct PolicyValidation {
                 throw Refusal(.invalid, "the label \(direction.label) cannot allow 'any' without a port: \(denial)")
             }
             if labels.isRecording, labels.rules[direction] != nil || labels.rules.isEmpty {
-                throw Refusal(.invalid, "the label \(PolicyLabels.mode) cannot be record: \(denial)")
+                throw Refusal(.invalid, "the label \(Label.allowMode) cannot be record: \(denial)")
             }
         }
     }

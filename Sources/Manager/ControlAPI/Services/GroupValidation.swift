@@ -14,8 +14,8 @@ struct GroupValidation: Sendable {
     /// - Throws: `Refusal` that names the label and the setting.
     func checked(_ given: ServiceSpec, serviceID: String) throws -> ServiceSpec {
         guard let member = given.group else {
-            for label in [GroupLabels.orderLabel, GroupLabels.onceLabel] where given.labels?[label] != nil {
-                throw Refusal(.invalid, "the label \(label) needs the label \(GroupLabels.beforeLabel)")
+            for label in [Label.initOrder.name, Label.initOnce.name] where given.labels?[label] != nil {
+                throw Refusal(.invalid, "the label \(label) needs the label \(Label.initOf)")
             }
             return given
         }
@@ -37,17 +37,10 @@ struct GroupValidation: Sendable {
     }
 
     private func checkLabels(_ labels: [String: String]) throws {
-        guard labels[GroupLabels.besideLabel] == nil || labels[GroupLabels.beforeLabel] == nil else {
+        guard labels[Label.group.name] == nil || labels[Label.initOf.name] == nil else {
             throw Refusal(
-                .invalid, "the labels \(GroupLabels.besideLabel) and \(GroupLabels.beforeLabel) cannot be used together"
+                .invalid, "the labels \(Label.group) and \(Label.initOf) cannot be used together"
             )
-        }
-        if let order = labels[GroupLabels.orderLabel], Int(order) == nil {
-            throw Refusal(.invalid, "the label \(GroupLabels.orderLabel) must be a number, not '\(order.prefix(60))'")
-        }
-        if let once = labels[GroupLabels.onceLabel], !["true", "false"].contains(once) {
-            throw Refusal(
-                .invalid, "the label \(GroupLabels.onceLabel) must be true or false, not '\(once.prefix(60))'")
         }
     }
 
@@ -70,7 +63,7 @@ struct GroupValidation: Sendable {
             (!spec.attachedNetworks.isEmpty, "the service has the networks of \(main). Leave out its own"),
             (spec.endpointSpec?.ports?.isEmpty == false, "publish the ports at \(main)"),
             (isPlaced, "the service runs where \(main) runs. Leave out its placement"),
-            (spec.isScaled, "the number of tasks follows \(main). Set the labels \(ScaleLabel.prefix)* there"),
+            (spec.isScaled, "the number of tasks follows \(main). Set the labels \(Label.scalePrefix)* there"),
             (container?.hostname?.isEmpty == false, "the service has the host name of \(main). Leave out its own"),
             (
                 container?.dnsConfig?.nameservers?.isEmpty == false || container?.hosts?.isEmpty == false,

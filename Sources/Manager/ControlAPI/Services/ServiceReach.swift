@@ -108,7 +108,7 @@ package struct ServiceReach: Sendable {
         throw Refusal(
             .forbidden,
             "Permission denied: \(view.caller) lacks \(rule.access.rawValue) permission on "
-                + "\(rule.kind.rawValue) '\(name.prefix(200))', which a label \(DiscoveryLabel.enable).* grants to "
+                + "\(rule.kind.rawValue) '\(name.prefix(200))', which a label \(Label.discovery).* grants to "
                 + "the service. Remove it, or ask an administrator to deploy"
         )
     }
@@ -132,7 +132,9 @@ extension ServiceSpec {
             return false
         }
         if labels == other.labels { return true }
-        let commands = [labels, other.labels].map { SettingTable.labels.filter($0, by: .runsCommand) }
+        let commands = [labels, other.labels].map { labels in
+            (labels ?? [:]).filter { Label.declaration(of: $0.key)?.powers.contains(.runsCommand) == true }
+        }
         return commands[0] == commands[1] && container?.mounts?.contains { $0.uses(".Service.Labels") } != true
             && container?.env?.contains { $0.cut(bytes: ".Service.Labels").after != nil } != true
     }

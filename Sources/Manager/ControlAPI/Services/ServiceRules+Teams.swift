@@ -77,7 +77,7 @@ extension ServiceRules {
     }
 
     private static func priority(of spec: ServiceSpec?) -> Int {
-        spec?.labels?[PlacementLabels.priority].flatMap { Int($0) } ?? PlacementLabels.defaultPriority
+        spec?.labels?[Label.priority.name].flatMap { Int($0) } ?? PlacementLabels.defaultPriority
     }
 }
 
@@ -85,10 +85,10 @@ extension ServiceSpec {
     /// Whether both specs have the same labels, names and ports, which are what other services trust.
     fileprivate func hasSameClaims(as other: ServiceSpec?) -> Bool {
         guard let other else { return false }
-        let notes = [StackLabel.image, LifetimeLabel.stopped, PinnedImage.builtLabel]
+        let notes = [StackLabel.image, Label.stopped.name, Label.built.name]
         let labels = [self, other].map { spec in
             [spec.labels, spec.taskTemplate.containerSpec?.labels].map {
-                ($0 ?? [:]).filter { !notes.contains($0.key) && !$0.key.hasPrefix(bytes: Self.stackNotePrefix) }
+                ($0 ?? [:]).filter { !notes.contains($0.key) && !$0.key.hasPrefix(bytes: Label.stackNotes.prefix) }
             }
         }
         return labels[0] == labels[1] && attachedNetworks == other.attachedNetworks

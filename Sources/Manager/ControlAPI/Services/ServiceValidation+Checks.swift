@@ -9,25 +9,25 @@ extension ServiceValidation {
         do { checks = try TaskChecks(labels: spec.labels) } catch {
             return try Refusal.naming(.label(error.label)) { throw Refusal(.invalid, error.description) }
         }
-        try Refusal.naming(.label(BackupLabel.archived)) { try checkArchivedPaths(spec) }
+        try Refusal.naming(.label(Label.backupArchived.name)) { try checkArchivedPaths(spec) }
         guard let checks, let obstacle = obstacle(to: checks, in: spec) else { return }
-        let other = checks.readiness == nil ? TaskChecks.reportLabel : TaskChecks.readinessLabel
-        let label = checks.leader == nil ? other : TaskChecks.leaderLabel
+        let other = checks.readiness == nil ? Label.report.name : Label.ready.name
+        let label = checks.leader == nil ? other : Label.leader.name
         try Refusal.naming(.label(label)) { throw Refusal(.invalid, "the label \(label) \(obstacle)") }
     }
 
     private static func checkArchivedPaths(_ spec: ServiceSpec) throws {
         guard !spec.archivedPaths.isEmpty else { return }
-        guard spec.labels?[TaskChecks.reportLabel] != nil else {
+        guard spec.labels?[Label.report.name] != nil else {
             throw Refusal(
                 .invalid,
-                "the label \(BackupLabel.archived) needs the label \(TaskChecks.reportLabel), with a command that reports the archive"
+                "the label \(Label.backupArchived) needs the label \(Label.report), with a command that reports the archive"
             )
         }
         let targets = (spec.taskTemplate.containerSpec?.mounts ?? []).map { FolderPath.normalized($0.target) }
         guard let stray = spec.archivedPaths.first(where: { !targets.contains($0) }) else { return }
         throw Refusal(
-            .invalid, "the label \(BackupLabel.archived) must list the targets of mounts, not '\(stray.prefix(80))'")
+            .invalid, "the label \(Label.backupArchived) must list the targets of mounts, not '\(stray.prefix(80))'")
     }
 
     private static func obstacle(to checks: TaskChecks, in spec: ServiceSpec) -> String? {

@@ -5,14 +5,11 @@ import Platform
 extension ServiceValidation {
     /// Refuses discovery labels that would not work.
     static func checkDiscovery(_ spec: ServiceSpec) throws(Refusal) {
-        let label = DiscoveryLabel.enable
+        let label = Label.discovery.name
         let grants = DiscoveryLabel.rules(in: spec.labels)
-        guard let value = spec.labels?[label] else {
+        guard spec.labels?[label] != nil else {
             if grants.isEmpty { return }
             throw Refusal(.invalid, "the labels \(label).* have no effect alone. Add \(label)=true")
-        }
-        guard ["true", "false"].contains(value) else {
-            throw Refusal(.invalid, "the label \(label) must be true or false, not '\(value.prefix(60))'")
         }
         guard spec.usesDiscovery else { return }
         guard !spec.isOnHostNetwork else {

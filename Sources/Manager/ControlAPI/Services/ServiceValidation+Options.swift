@@ -27,18 +27,11 @@ extension ServiceValidation {
 
     /// Refuses mistyped labels of isolation, which would leave the containers without it, and settings that contradict it.
     static func checkIsolation(_ spec: ServiceSpec) throws(Refusal) {
-        for (key, value) in (spec.labels ?? [:]).sorted(by: { $0.key < $1.key }) where key.hasPrefix(bytes: "martlet.")
-        {
+        for key in (spec.labels ?? [:]).keys.sorted() where key.hasPrefix(bytes: Label.namespace) {
             guard
                 let meant = Isolation.labelNames.first(where: { Suggestion.distance(String(key.prefix(80)), $0) <= 2 })
             else { continue }
             guard key == meant else { throw Refusal(.invalid, "the label \(key) is unknown. Did you mean \(meant)?") }
-            if key == Isolation.runtimeLabel, value.isEmpty {
-                throw Refusal(.invalid, "the label \(key) must name a runtime, such as runsc")
-            }
-            if key == Isolation.userNamespaceLabel, !["auto", "host"].contains(value) {
-                throw Refusal(.invalid, "the label \(key) must be auto or host, not '\(value.prefix(60))'")
-            }
         }
         do {
             try spec.effectiveTaskSpec.containerSpec?.hostOptions?.checkIsolation(isOnHostNetwork: spec.isOnHostNetwork)

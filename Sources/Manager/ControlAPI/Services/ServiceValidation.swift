@@ -36,6 +36,7 @@ package struct ServiceValidation: Sendable {
         } else if !spec.isGlobal, spec.mode?.replicated?.replicas == nil {
             spec.mode = .replicated(1)
         }
+        if let mistake = Label.mistake(in: spec.labels) { throw Refusal(.invalid, mistake) }
         try spec.checkUpdateLabels()
         try spec.checkPluginLabels()
         try JobTimeLimit.check(spec)
@@ -148,7 +149,7 @@ package struct ServiceValidation: Sendable {
         try Refusal.naming(.logDriver) { try checkLogs(task.logDriver) }
         if task.attachment != nil { throw unsupported("TaskTemplate.NetworkAttachmentSpec") }
         if task.checks != nil {
-            throw invalid("TaskTemplate.Checks cannot be set. Use the label \(TaskChecks.readinessLabel)")
+            throw invalid("TaskTemplate.Checks cannot be set. Use the label \(Label.ready)")
         }
         if let runtime = task.runtime, !runtime.isEmpty, runtime != "container" {
             throw unsupported("the task runtime '\(runtime)'")
@@ -234,9 +235,6 @@ package struct ServiceValidation: Sendable {
             throw Self.invalid(
                 "service needs ingress network, but no ingress network is present. Create one with 'clusterctl network "
                     + "create --ingress NAME', or publish ports in host mode")
-        }
-        if let value = spec.labels?[ServiceSpec.spreadLabel], value != "true", value != "false" {
-            throw Self.invalid("the label \(ServiceSpec.spreadLabel) must be true or false, not '\(value.prefix(60))'")
         }
         let addresses = PortAddresses(of: spec)
         if let mistake = addresses.mistake ?? addresses.mismatch(with: ports) { throw Refusal(.invalid, mistake) }

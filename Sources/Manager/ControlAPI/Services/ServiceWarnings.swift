@@ -15,8 +15,8 @@ enum ServiceWarnings {
     private static let limit = 10
 
     /// The labels that a mistyped one may mean, sorted.
-    static let knownLabels = SettingTable.labels.names.filter {
-        $0.hasPrefix(bytes: "martlet.") && !$0.hasPrefix(bytes: ServiceSpec.stackNotePrefix)
+    static let knownLabels = Label.ofServices.filter { !$0.isFamily }.map(\.name).sorted().filter {
+        $0.hasPrefix(bytes: Label.namespace) && !$0.hasPrefix(bytes: Label.stackNotes.prefix)
     }
 
     /// - Parameters:
@@ -47,13 +47,13 @@ enum ServiceWarnings {
         guard spec.asksForOverlap, let volume = spec.exclusiveVolume else { return [] }
         return [
             "updates of \(spec.name ?? "") stop the old task first, because two tasks would write to the volume \(volume.prefix(80)). "
-                + "Set the label \(VolumeLabel.allowsOverlap)=true if the program allows that"
+                + "Set the label \(Label.shareVolumes)=true if the program allows that"
         ]
     }
 
     private static func unknownLabels(_ spec: ServiceSpec) -> [String] {
         let unknown = (spec.labels ?? [:]).keys.filter {
-            SettingTable.isReserved(label: $0) && SettingTable.labels[$0] == nil && !RouteLabels.isLabel($0)
+            Label.isReserved($0) && Label.declaration(of: $0) == nil && !RouteLabels.isLabel($0)
         }
         return unknown.sorted().prefix(limit).map { label in
             let meant =
@@ -66,14 +66,18 @@ enum ServiceWarnings {
 
     /// Labels that need another one.
     private static func idleLabels(_ spec: ServiceSpec) -> [String] {
-        let schedule = "a schedule. Add \(spec.stack == nil ? "--schedule or " : "")the label \(ScheduleLabel.schedule)"
+        let schedule = "a schedule. Add \(spec.stack == nil ? "--schedule or " : "")the label \(Label.schedule)"
         let needs = [
-            (ScheduleLabel.timeZone, spec.isScheduled, schedule), (ScheduleLabel.overlap, spec.isScheduled, schedule),
-            (ScheduleLabel.deadline, spec.isScheduled, schedule),
-            (UpdateLabel.keep, spec.asksForBlueGreen, "\(UpdateLabel.strategy)=blue-green"),
-            (ScaleLabel.requests, RouteSet.mayBeIn(spec), "a route"),
-            (UpdateLabel.maxErrors, RouteSet.mayBeIn(spec), "a route"),
-            (ScaleLabel.timeZone, spec.labels?[ScaleLabel.schedule] != nil, "the label \(ScaleLabel.schedule)"),
+            (Label.scheduleTimeZone.name, spec.isScheduled, schedule),
+            (Label.scheduleOverlap.name, spec.isScheduled, schedule),
+            (Label.scheduleDeadline.name, spec.isScheduled, schedule),
+            (Label.updateKeep.name, spec.asksForBlueGreen, "\(Label.updateStrategy)=blue-green"),
+            (Label.scaleRequests.name, RouteSet.mayBeIn(spec), "a route"),
+            (Label.maxErrors.name, RouteSet.mayBeIn(spec), "a route"),
+            (
+                Label.scaleTimeZone.name, spec.labels?[Label.scaleSchedule.name] != nil,
+                "the label \(Label.scaleSchedule)"
+            ),
         ]
         return needs.filter { label, isMet, _ in !isMet && spec.labels?[label] != nil }
             .map { label, _, need in "the label \(label) has no effect without \(need)" }

@@ -107,7 +107,7 @@ struct VolumeCheck {
             return nil
         }
         return "updates stop the old task first, because both would write to the directory \(folder). The label "
-            + "\(VolumeLabel.allowsOverlap)=true lets both run"
+            + "\(Label.shareVolumes)=true lets both run"
     }
 
     /// Services that share a volume get the same words, which clients print once.
@@ -115,7 +115,7 @@ struct VolumeCheck {
         let records = after.volumes(named: volume)
         let users = records.map { ($0.hostname, $0.slots.compactMap(after.service(usingSlot:)).map(\.spec)) }
         let shares = { (user: ServiceSpec) in
-            user.stack != nil && user.stack == spec.stack && user.labels?[SeparateDatabases.label] != "true"
+            user.stack != nil && user.stack == spec.stack && user.labels?[Label.replicatedData.name] != "true"
         }
         let ofStack = users.map { host, specs in (host, specs.filter(shares)) }.filter { !$0.1.isEmpty }
         let sharers = ofStack.flatMap(\.1)
@@ -141,7 +141,7 @@ struct VolumeCheck {
                 + "version do not report their volumes. Add a constraint if the data is there"
         }
         guard spec.group == nil, spec.replicas != 0, !spec.volumeGroup.contains(volume),
-            spec.labels?[SeparateDatabases.label] != "true", !sharers.contains(where: \.hasOneSlot)
+            spec.labels?[Label.replicatedData.name] != "true", !sharers.contains(where: \.hasOneSlot)
         else { return nil }
         return
             "each node has its own volume \(volume). Replicas on different nodes do not share data, and new ones may start empty"
@@ -159,7 +159,7 @@ struct VolumeCheck {
         if spec.isBoundByAnonymousVolumes, spec.taskTemplate.hasLocalVolume { return nil }
         return spec.isBoundByAnonymousVolumes
             ? "\(name) keeps data in anonymous volumes, so its task stays on its node. Name the volumes in the file if the data "
-                + "matters, or set the label \(PlacementLabels.lostNode)=replace if it does not"
+                + "matters, or set the label \(Label.lostNode)=replace if it does not"
             : "the anonymous volumes of \(name) pass to the next task on the same node, but a task that moves starts with empty ones"
     }
 

@@ -85,7 +85,7 @@ package enum DumpPlanner {
         guard load.obstacle == nil, let service = snapshot.service(ofSlot: load.slot), !snapshot.isRestoring(load)
         else { return load }
         if service.spec.loadCommand == nil {
-            load.block(because: "its dump is not loaded. Give the service the label \(BackupLabel.load)")
+            load.block(because: "its dump is not loaded. Give the service the label \(Label.backupLoad)")
         } else if !load.files.isEmpty {
             emptyFiles(of: &load, service, on: nodeID, &draft)
         }

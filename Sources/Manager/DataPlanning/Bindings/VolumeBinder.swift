@@ -101,7 +101,7 @@ package enum VolumeBinder {
     private static func noteUses(of task: ClusterTask, on node: Node, _ draft: inout Draft) {
         // The slot of a one-time command never runs again, so its use would outlast that of the data's owner.
         guard task.slot != nil, task.jobIteration == nil,
-            task.labels?[LifetimeLabel.command] == nil
+            task.labels?[Label.command.name] == nil
         else { return }
         let records = draft.snapshot.volumes(boundTo: task.slotName)
         guard !records.isEmpty else { return }

@@ -6,7 +6,7 @@ extension DataGuard {
     /// The warnings for the new sources of a global service or a job. No record lists their mounts, so `DataChange` copies nothing for them.
     var uncopiedMounts: [String] {
         let spec = service.spec
-        guard spec.isGlobal || spec.isJob, spec.labels?[PlacementLabels.lostNode] != "replace" else { return [] }
+        guard spec.isGlobal || spec.isJob, spec.labels?[Label.lostNode.name] != "replace" else { return [] }
         return (former?.spec.taskTemplate.containerSpec?.mounts ?? []).compactMap { old -> String? in
             guard old.readOnly != true, let previous = old.localVolumeName ?? old.folder,
                 let new = spec.taskTemplate.containerSpec?.mounts?.first(where: { $0.target == old.target }),

@@ -94,7 +94,7 @@ package struct DataGuard {
         let bound = snapshot.volumes(boundTo: slot).filter { $0.state == .present }
         if spec.leavesDataBehind, case let named = bound.filter({ $0.volume.owner == nil }), let first = named.first {
             return [
-                "with \(PlacementLabels.lostNode)=replace, \(slot) starts without \(VolumeWait.names(named)) when \(first.hostname) "
+                "with \(Label.lostNode)=replace, \(slot) starts without \(VolumeWait.names(named)) when \(first.hostname) "
                     + "is drained or down. Remove the label if that data matters"
             ]
         }

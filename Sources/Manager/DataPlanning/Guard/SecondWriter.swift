@@ -130,12 +130,12 @@ enum SecondWriter {
         return
             "\(spec.name ?? "") and \(isShown ? other.name ?? "" : "another service") would run the same "
             + "program on \(place), which corrupts a database. \(meant). "
-            + "If both are meant to write there, set the label \(VolumeLabel.allowsOverlap)=true"
+            + "If both are meant to write there, set the label \(Label.shareVolumes)=true"
     }
 
     private static func refusal(ofReplicasOf spec: ServiceSpec, on source: String) -> String {
         "two replicas of \(spec.name ?? "") on one node would run two servers on \(source), which corrupts the "
             + "database. Put {{.Task.Slot}} into that name, or allow one replica for each node. "
-            + "If the program allows several servers, set the label \(VolumeLabel.allowsOverlap)=true"
+            + "If the program allows several servers, set the label \(Label.shareVolumes)=true"
     }
 }

@@ -63,7 +63,7 @@ struct ForwardAuthRoutes {
         guard let target = found.first?.service, let first = routes.first else {
             throw RouteMistake(
                 "no service of the same owner is called \(auth.host) and has a route to port \(port). Give that service the labels "
-                    + "martlet.route=NAME.test:\(port) and martlet.route.allow=127.0.0.1, which open it to nobody"
+                    + "\(Label.route)=NAME.test:\(port) and \(Label.route).allow=127.0.0.1, which open it to nobody"
             )
         }
         guard source.controls(target) || routes.contains(where: { $0.route.isOpen && Self.serves($0.route, auth) })

@@ -26,7 +26,8 @@ extension Snapshot {
         let isCentral = contains(
             Service.self,
             where: {
-                $0.spec.labels?[CSILabel.plugin] == volume.plugin && $0.spec.labels?[CSILabel.type] == "controller"
+                $0.spec.labels?[Label.csiPlugin.name] == volume.plugin
+                    && $0.spec.labels?[Label.csiType.name] == "controller"
                     && !$0.spec.isGlobal
             })
         var ranked: [(rank: Int, nodeID: String, plugin: CSINode.Plugin)] = []
@@ -42,7 +43,7 @@ extension Snapshot {
     }
 
     package func hasService(ofPlugin name: String) -> Bool {
-        !all(Service.self, where: { $0.spec.labels?[CSILabel.plugin] == name }).isEmpty
+        !all(Service.self, where: { $0.spec.labels?[Label.csiPlugin.name] == name }).isEmpty
     }
 
     /// A secret by its ID or its whole name.
@@ -74,7 +75,8 @@ extension Snapshot {
 
     /// Whether the service is a plugin that a node still needs to unmount volumes.
     func isNeededToUnmount(_ service: Service, on nodeID: String) -> Bool {
-        guard let plugin = service.spec.labels?[CSILabel.plugin], service.spec.labels?[CSILabel.type] != "controller"
+        guard let plugin = service.spec.labels?[Label.csiPlugin.name],
+            service.spec.labels?[Label.csiType.name] != "controller"
         else { return false }
         return csiVolumes(claimedBy: nodeID).contains { $0.plugin == plugin }
     }

@@ -56,8 +56,3 @@ extension TaskState {
     /// States in which the task's container exists or is being made, as far as the managers know.
     package var isOnNode: Bool { self >= .assigned && self <= .running }
 }
-
-extension ServiceMode {
-    /// The most replicas or completions of a service.
-    package static let replicaLimit: UInt64 = 100_000
-}

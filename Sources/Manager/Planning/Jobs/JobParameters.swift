@@ -4,9 +4,6 @@ import Platform
 /// The variables that users give to single runs of a job: those that the label `martlet.job.parameters` names, or any where there is
 /// no such label.
 package struct JobParameters: Equatable {
-    /// A job with it waits for `clusterctl job run`. `NAME,DATE?`: those with a question mark may be left out.
-    package static let label = "martlet.job.parameters"
-
     enum Limits {
         static let names = 64
         /// Of names and values of one run. The service keeps them while they are in its history.
@@ -23,7 +20,7 @@ package struct JobParameters: Equatable {
         guard words.count <= Limits.names, names.allSatisfy(Self.isName), Set(names).count == names.count else {
             throw JobSchedule.Failure(
                 description:
-                    "the label \(Self.label) must be names of variables, such as NAME,DATE? with a question "
+                    "the label \(Label.jobParameters) must be names of variables, such as NAME,DATE? with a question "
                     + "mark after those that may be left out, not '\(text.prefix(80))'")
         }
         let pairs = zip(words, names)
@@ -80,24 +77,24 @@ extension ServiceSpec {
     ///
     /// - Throws: what is wrong with the label.
     package func jobParameters() throws(JobSchedule.Failure) -> JobParameters? {
-        guard let text = labels?[JobParameters.label] else { return nil }
+        guard let text = labels?[Label.jobParameters.name] else { return nil }
         guard isJob else {
             throw JobSchedule.Failure(
                 description:
-                    "the label \(JobParameters.label) needs a job. \(jobModeAdvice)")
+                    "the label \(Label.jobParameters) needs a job. \(jobModeAdvice)")
         }
         let parameters = try JobParameters(text)
         if isScheduled, let name = parameters.required.first {
             throw JobSchedule.Failure(
                 description:
-                    "the label \(JobParameters.label): \(name) has no value in runs by the schedule. Write '\(name)?' and give the "
+                    "the label \(Label.jobParameters): \(name) has no value in runs by the schedule. Write '\(name)?' and give the "
                     + "service a variable of that name")
         }
         return parameters
     }
 
     /// Whether deploying the job runs it: neither its schedule nor users' parameters are waited for.
-    package var runsWhenDeployed: Bool { !isScheduled && labels?[JobParameters.label] == nil }
+    package var runsWhenDeployed: Bool { !isScheduled && labels?[Label.jobParameters.name] == nil }
 
     /// Whether `--force` may run it.
     package var runsWhenForced: Bool { (try? jobParameters())?.required.isEmpty ?? true }

@@ -4,16 +4,10 @@ import Store
 
 /// Ends the runs of a job that take longer than the label `martlet.job.timeout` allows. The time includes all attempts of a run.
 package enum JobTimeLimit {
-    package static let label = "martlet.job.timeout"
-
-    /// - Throws: `Refusal` if the label is wrong.
+    /// - Throws: `Refusal` if a service that is no job has the label.
     package static func check(_ spec: ServiceSpec) throws(Refusal) {
-        guard let text = spec.labels?[label] else { return }
-        guard spec.isJob else { throw Refusal(.invalid, "the label \(label) needs a job. \(spec.jobModeAdvice)") }
-        guard limit(of: spec) != nil else {
-            throw Refusal(
-                .invalid, "the label \(label) must be a duration of at least 1s, such as 30m, not '\(text.prefix(60))'")
-        }
+        guard spec.labels?[Label.jobTimeout.name] != nil, !spec.isJob else { return }
+        throw Refusal(.invalid, "the label \(Label.jobTimeout) needs a job. \(spec.jobModeAdvice)")
     }
 
     /// Fails the runs that have reached the limit, and stops their tasks.
@@ -31,7 +25,7 @@ package enum JobTimeLimit {
             runs[place] = run.noting(tasks)
             runs[place].state = .failed
             runs[place].endedAt = draft.now
-            runs[place].message = "it has reached its time limit of \(given.spec.labels?[label] ?? "")"
+            runs[place].message = "it has reached its time limit of \(given.spec.labels?[Label.jobTimeout.name] ?? "")"
             if run.cause != .request { service.jobStatus?.timedOutRun = run.number }
             for task in tasks where task.jobIteration?.index == run.number { draft.desire(.shutdown, of: task) }
         }
@@ -41,8 +35,6 @@ package enum JobTimeLimit {
     }
 
     private static func limit(of spec: ServiceSpec) -> Duration? {
-        spec.labels?[label].flatMap(Quantity.nanoseconds).map { .nanoseconds($0) }.flatMap {
-            $0 >= .seconds(1) ? $0 : nil
-        }
+        Label.jobTimeout.value(in: spec.labels).flatMap(Quantity.nanoseconds).map { .nanoseconds($0) }
     }
 }

@@ -13,7 +13,7 @@ package enum Rebalancer {
     /// Whether tasks of the service may run twice for a moment, and are not being changed.
     package static func mayMove(_ service: Service) -> Bool {
         service.spec.replicas != nil && service.spec.group == nil && !service.spec.waitsForLostNode
-            && service.serving == nil && service.spec.labels?[PlacementLabels.rebalance] != "false"
+            && service.serving == nil && service.spec.labels?[Label.rebalance.name] != "false"
             && ["", UpdateState.completed, UpdateState.rollbackCompleted].contains(service.updateStatus?.state ?? "")
     }
 

@@ -2,7 +2,7 @@ import Model
 import Platform
 import Store
 
-/// Plans the services that have a `LifetimeLabel`.
+/// Plans the services that are stopped or run a one-time command.
 enum ServiceLifetime {
     enum Limits {
         /// The client of a one-time command has this long to start its prepared task, and to read the result after its end.
@@ -48,5 +48,5 @@ enum ServiceLifetime {
 
 extension ServiceSpec {
     /// Whether its task is prepared but not started.
-    var isHeld: Bool { labels?[LifetimeLabel.command] == LifetimeLabel.held }
+    var isHeld: Bool { labels?[Label.command.name] == LifetimeLabel.held }
 }

@@ -9,7 +9,7 @@ package enum ComposeLifetime {
     /// The `ClusterTask.startLimit` of a service's new tasks. Compose kills no container for its health, so few files have a `start_period`.
     static func startLimit(of service: Service, _ snapshot: Snapshot) -> Int64? {
         // The copy for a drill has no release of its own.
-        let original = service.spec.labels?[StackLabel.copyOf].flatMap { snapshot.named(Service.self, $0).first }
+        let original = service.spec.labels?[Label.copyOf.name].flatMap { snapshot.named(Service.self, $0).first }
         return release(of: original ?? service, snapshot).map {
             $0.timeout ?? StackRelease.defaultTimeout.inNanoseconds
         }
@@ -68,7 +68,7 @@ package enum ComposeLifetime {
         let spec = service.spec
         // A stack gets its owner once all managers know the members of tasks that these rules set.
         guard let stack = spec.stack, snapshot.get(StackSettings.self, stack)?.owner != nil,
-            spec.labels?[StackLabel.replicas] != nil || spec.mode?.replicated == nil || spec.group != nil
+            spec.labels?[Label.replicas.name] != nil || spec.mode?.replicated == nil || spec.group != nil
         else { return nil }
         return snapshot.indexed(StackRelease.self, by: ReleaseIndex.stack, stack).max { $0.number < $1.number }
     }

@@ -13,7 +13,8 @@ struct AnswerChecks {
 
     init(of service: Service, routes: [WebRoute]) {
         self.service = service
-        self.routes = service.spec.labels?[UpdateLabel.check] == "off" ? [] : routes.filter { $0.tls != .passthrough }
+        self.routes =
+            service.spec.labels?[Label.updateCheck.name] == "off" ? [] : routes.filter { $0.tls != .passthrough }
     }
 
     /// Whether a task that is created now gets checks.
@@ -37,7 +38,7 @@ struct AnswerChecks {
             checks.append(
                 .init(
                     port: port, host: route.host == .any ? "localhost" : route.host.text.replacing("*", with: "www"),
-                    path: service.spec.labels?[UpdateLabel.check] ?? (path.isEmpty ? "/" : path),
+                    path: service.spec.labels?[Label.updateCheck.name] ?? (path.isEmpty ? "/" : path),
                     upstream: route.options.upstream ?? .http, isSecure: route.tls != .off))
         }
         return checks.isEmpty ? nil : checks

@@ -4,13 +4,7 @@ import Scheduler
 
 /// Placement rules in the labels of a service. Docker has no words for them.
 package struct PlacementLabels: Equatable {
-    package static let priority = "martlet.priority"
-    static let with = "martlet.placement.with"
-    static let apart = "martlet.placement.apart"
-    package static let lostNode = "martlet.placement.lost-node"
-    /// The label whose value `false` excludes a service from `rebalance` and from automatic moves.
-    package static let rebalance = "martlet.placement.rebalance"
-    private static let all = [priority, with, apart, lostNode]
+    private static let all = [Label.priority, .placeWith, .placeApart, .lostNode].map(\.name)
 
     package static let defaultPriority = 50
     /// By how much a task's priority must be higher than that of one that it displaces.
@@ -34,9 +28,6 @@ package struct PlacementLabels: Equatable {
     private(set) var priority = Self.defaultPriority
     private(set) var with: [Companion] = []
     private(set) var apart: [Companion] = []
-    /// Whether a task is replaced only once it has surely stopped, also where its node is down. Tasks with local volumes wait unless the
-    /// label says `replace`.
-    private(set) var waitsForLostNode = false
 
     /// Whether any of them is set.
     static func areIn(_ labels: [String: String]?) -> Bool {
@@ -47,27 +38,13 @@ package struct PlacementLabels: Equatable {
     /// - Throws: `Mistake` that names the label.
     package init(_ spec: ServiceSpec) throws(Mistake) {
         let labels = spec.labels ?? [:]
-        if let text = labels[Self.priority] {
-            guard let number = Int(text), (0...100).contains(number) else {
-                throw Mistake(description: "the label \(Self.priority) must be 0 to 100, not '\(text.prefix(60))'")
-            }
-            priority = number
-        }
-        with = try Self.companions(labels[Self.with], Self.with)
+        priority = Label.priority.value(in: labels).flatMap { Int($0) } ?? Self.defaultPriority
+        with = try Self.companions(labels[Label.placeWith.name], Label.placeWith.name)
         if with.contains(where: { $0.name == spec.name }) {
-            throw Mistake(description: "the label \(Self.with) must name other services than '\(spec.name ?? "")'")
-        }
-        apart = try Self.companions(labels[Self.apart], Self.apart)
-        if let text = labels[Self.rebalance], text != "true", text != "false" {
-            throw Mistake(description: "the label \(Self.rebalance) must be true or false, not '\(text.prefix(60))'")
-        }
-        switch labels[Self.lostNode] {
-        case nil, "replace": break
-        case "wait": waitsForLostNode = true
-        case let other?:
             throw Mistake(
-                description: "the label \(Self.lostNode) must be replace or wait, not '\(other.prefix(60))'")
+                description: "the label \(Label.placeWith) must name other services than '\(spec.name ?? "")'")
         }
+        apart = try Self.companions(labels[Label.placeApart.name], Label.placeApart.name)
     }
 
     private static func companions(_ text: String?, _ label: String) throws(Mistake) -> [Companion] {
@@ -92,8 +69,9 @@ package struct PlacementLabels: Equatable {
 }
 
 extension ServiceSpec {
-    /// Where the labels cannot be read, which the API refuses, they count for nothing.
+    /// Whether a task is replaced only once it has surely stopped, even if its node is down. Tasks with local volumes also wait
+    /// without the label, unless it says `replace`.
     var waitsForLostNode: Bool {
-        labels?[PlacementLabels.lostNode] == "wait"
+        labels?[Label.lostNode.name] == "wait"
     }
 }

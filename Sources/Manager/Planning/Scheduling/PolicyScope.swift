@@ -64,7 +64,7 @@ extension Snapshot {
 }
 
 extension ServiceSpec {
-    package var deniesForStack: Bool { labels?[PolicyLabels.stackDenial].map { $0 != "none" } ?? false }
+    package var deniesForStack: Bool { labels?[Label.denyStack.name].map { $0 != "none" } ?? false }
 }
 
 extension Snapshot {

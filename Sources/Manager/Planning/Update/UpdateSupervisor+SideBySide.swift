@@ -154,7 +154,7 @@ extension UpdateSupervisor {
     // MARK: Afterwards
 
     private func finish(_ sides: Sides, _ slots: [Slot], _ draft: inout Draft) {
-        if let end = service.serving?.othersStopAt, end > draft.now, end - draft.now <= UpdateLabel.longestKeep {
+        if let end = service.serving?.othersStopAt, end > draft.now, end - draft.now <= Label.longestKeep {
             // A later end is from a leader whose clock ran ahead.
             let limited = min(end, draft.now + service.spec.keepsFormerTasks)
             write(&draft) { $0.serving?.othersStopAt = limited }

@@ -16,7 +16,7 @@ extension ClusterTask {
     /// Whether it writes to a folder of its node, or reads one that another service of its stack writes to.
     package var mayHaveFolder: Bool {
         spec.containerSpec?.mounts?.contains {
-            $0.folder != nil && ($0.readOnly != true || labels?[VolumeLabel.group] != nil)
+            $0.folder != nil && ($0.readOnly != true || labels?[Label.volumeGroup.name] != nil)
         } ?? false
     }
 
@@ -27,7 +27,8 @@ extension ClusterTask {
             guard source.contains(byte: "{") else { return source }
             return (try? TaskPlaceholders(self, nodeID: nodeID, node: node).expand(source)) ?? source
         }
-        let shared = labels?[VolumeLabel.group]?.split(byte: ",").map(String.init).filter(NodeVolume.isFolder) ?? []
+        let shared =
+            labels?[Label.volumeGroup.name]?.split(byte: ",").map(String.init).filter(NodeVolume.isFolder) ?? []
         let folders = mounts.compactMap(\.writableFolder).map(expand) + shared
         return mounts.compactMap { mount in
             if let name = mount.localVolumeName.map(expand) { return DataMount(mount: mount, source: name, name: name) }
@@ -55,7 +56,7 @@ extension ClusterTask {
         guard spec.hasLocalVolume || mayHaveFolder else { return }
         let copies = DataChange.copies(for: self, snapshot).filter { $0.change.record.nodeID == nodeID }
         let required = copies.filter(\.change.requiresCopy).map(\.target)
-        let mayCreate = labels?[StackLabel.name] != nil && labels?[PlacementLabels.lostNode] != "replace"
+        let mayCreate = labels?[StackLabel.name] != nil && labels?[Label.lostNode.name] != "replace"
         let created = dataMounts(nodeID: nodeID, snapshot.read(Node.self, nodeID, \.description)).filter { place in
             guard place.mount.writableFolder != nil, place.mount.bindOptions?.createMountpoint == nil else {
                 return false

@@ -41,7 +41,7 @@ package struct DataChange {
 
     /// The changes of the task's mounts. A mount that was removed, or has become read-only files, is none.
     package static func all(of task: ClusterTask, _ snapshot: Snapshot) -> [DataChange] {
-        guard task.slot != nil, task.labels?[PlacementLabels.lostNode] != "replace" else { return [] }
+        guard task.slot != nil, task.labels?[Label.lostNode.name] != "replace" else { return [] }
         return task.formerUses(in: snapshot).compactMap { DataChange($0.record, $0.use, task, snapshot) }
     }
 

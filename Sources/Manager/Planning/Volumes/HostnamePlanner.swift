@@ -78,7 +78,7 @@ package enum HostnamePlanner {
 
     /// Jobs and one-time commands are short-lived, and the members of a group have the name of their main task.
     private static func isNamed(_ task: ClusterTask) -> Bool {
-        task.jobIteration == nil && task.mainTask == nil && task.labels?[LifetimeLabel.command] == nil
+        task.jobIteration == nil && task.mainTask == nil && task.labels?[Label.command.name] == nil
             && task.spec.containerSpec.map { $0.hostname == nil } == true
     }
 

@@ -3,7 +3,7 @@ import Platform
 
 extension ServiceSpec {
     /// Whether its tasks start elsewhere, with empty volumes, when their node cannot run them.
-    package var leavesDataBehind: Bool { labels?[PlacementLabels.lostNode] == "replace" }
+    package var leavesDataBehind: Bool { labels?[Label.lostNode.name] == "replace" }
 
     /// Whether anonymous volumes keep its tasks on their nodes. A service that can run twice is taken to keep no state in them,
     /// unless it is a database.
@@ -18,7 +18,7 @@ extension ServiceSpec {
     /// Whether its settings ask for updates in which old and new tasks run at the same time.
     package var asksForOverlap: Bool { updateConfig?.order == "start-first" || asksForBlueGreen }
 
-    package var allowsSharedVolumes: Bool { labels?[VolumeLabel.allowsOverlap] == "true" }
+    package var allowsSharedVolumes: Bool { labels?[Label.shareVolumes.name] == "true" }
 
     /// The first writable named volume that belongs to a single slot. Updates then stop the old task first, whatever their settings say.
     package var exclusiveVolume: String? {
@@ -30,15 +30,12 @@ extension ServiceSpec {
         }?.source
     }
 
-    /// Begins the labels in which `clusterctl stack deploy` keeps its own notes.
-    package static let stackNotePrefix = "martlet.stack."
-
     /// Whether `clusterctl stack deploy` wrote it. Its labels then name the volumes that it shares.
-    package var hasStackNotes: Bool { labels?.keys.contains { $0.hasPrefix(bytes: Self.stackNotePrefix) } ?? false }
+    package var hasStackNotes: Bool { labels?.keys.contains { $0.hasPrefix(bytes: Label.stackNotes.prefix) } ?? false }
 
     /// The volumes of its stack that must be on the node of its own.
-    package var volumeGroup: [String] { labels?[VolumeLabel.group]?.split(byte: ",").map(String.init) ?? [] }
+    package var volumeGroup: [String] { labels?[Label.volumeGroup.name]?.split(byte: ",").map(String.init) ?? [] }
 
     /// The constraints of the other services that use those volumes.
-    var volumeGroupConstraints: [String] { labels?[VolumeLabel.groupConstraints]?.lines.map(String.init) ?? [] }
+    var volumeGroupConstraints: [String] { labels?[Label.volumeConstraints.name]?.lines.map(String.init) ?? [] }
 }

@@ -17,23 +17,23 @@ struct ImageUpdatePolicy {
 
     /// Nil for a service without `martlet.image.update`.
     init?(_ spec: ServiceSpec) throws(Refusal) {
-        guard let labels = spec.labels, let mode = labels[ImageUpdateLabel.update] else { return nil }
+        guard let labels = spec.labels, let mode = labels[Label.imageUpdate.name] else { return nil }
         guard let rank = Self.modes.firstIndex(of: mode) else {
             throw Self.refusal(
-                ImageUpdateLabel.update, "it must be digest, patch or minor. A major version is never automatic")
+                Label.imageUpdate.name, "it must be digest, patch or minor. A major version is never automatic")
         }
         step = ImageVersion.Step(rawValue: rank - 1)
-        guard ["images", "data"].contains(labels[ImageUpdateLabel.rollback] ?? "images") else {
-            throw Self.refusal(ImageUpdateLabel.rollback, "it must be images or data")
+        guard ["images", "data"].contains(labels[Label.imageRollback.name] ?? "images") else {
+            throw Self.refusal(Label.imageRollback.name, "it must be images or data")
         }
-        restoresData = labels[ImageUpdateLabel.rollback] == "data"
+        restoresData = labels[Label.imageRollback.name] == "data"
         let zone: TimeZoneRules
-        do { zone = try .named(labels[ImageUpdateLabel.timeZone] ?? "UTC") } catch {
-            throw Self.refusal(ImageUpdateLabel.timeZone, "\(error)")
+        do { zone = try .named(labels[Label.imageTimeZone.name] ?? "UTC") } catch {
+            throw Self.refusal(Label.imageTimeZone.name, "\(error)")
         }
-        guard let window = labels[ImageUpdateLabel.window] else { return }
+        guard let window = labels[Label.imageWindow.name] else { return }
         do { windows = [try JobSchedule(window, in: zone)] } catch {
-            throw Self.refusal(ImageUpdateLabel.window, "\(error). For example, '* 2-4 * * *' is from 2:00 to 4:59")
+            throw Self.refusal(Label.imageWindow.name, "\(error). For example, '* 2-4 * * *' is from 2:00 to 4:59")
         }
     }
 
@@ -50,11 +50,11 @@ struct ImageUpdatePolicy {
     static func check(_ spec: ServiceSpec) throws(Refusal) {
         guard try ImageUpdatePolicy(spec) != nil else { return }
         guard spec.stack != nil else {
-            throw refusal(ImageUpdateLabel.update, "an update is a release, so the service must belong to a stack")
+            throw refusal(Label.imageUpdate.name, "an update is a release, so the service must belong to a stack")
         }
         let writes = spec.taskTemplate.containerSpec?.mounts?.contains { $0.type != .tmpfs && $0.readOnly != true }
         if writes == true, !ImageVersion.fixesMajorVersion(spec.pinnedImage) {
-            throw refusal(ImageUpdateLabel.update, needsVersion(spec.pinnedImage))
+            throw refusal(Label.imageUpdate.name, needsVersion(spec.pinnedImage))
         }
     }
 
@@ -75,7 +75,7 @@ struct ImageUpdatePolicy {
 extension ServiceSpec {
     /// Services that share one of these keys are updated together.
     fileprivate var updateKeys: [String] {
-        let group = labels?[ImageUpdateLabel.group].map { "\($0) \(ImageVersion(tag: pinnedImage.tag)?.numbers ?? [])" }
+        let group = labels?[Label.imageGroup.name].map { "\($0) \(ImageVersion(tag: pinnedImage.tag)?.numbers ?? [])" }
         return [pinnedImage.familiarName, group].compactMap(\.self)
     }
 }

@@ -102,7 +102,7 @@ public actor ImageWatch {
         guard settings.looksDaily, let last = settings.lookedAt ?? snapshot.all(Cluster.self).first?.createdAt,
             snapshot.contains(
                 Service.self,
-                where: { $0.spec.pinnedImage.digest != nil || $0.spec.labels?[ImageUpdateLabel.update] != nil })
+                where: { $0.spec.pinnedImage.digest != nil || $0.spec.labels?[Label.imageUpdate.name] != nil })
         else { return Limits.longestPause }
         return last + Limits.day - now
     }

@@ -10,16 +10,11 @@ import Store
 enum StackKeyRules {
     /// - Throws: `Refusal` for an invalid label.
     static func check(_ spec: ServiceSpec) throws(Refusal) {
-        for kind in DiscoveryLimits.Kind.allCases {
-            guard let text = spec.labels?[kind.rawValue], kind.parse(text) == nil else { continue }
-            let form = kind == .size ? "a size such as 64m" : "a positive number"
-            throw Refusal(.invalid, "the label \(kind.rawValue) must be \(form), not '\(text.prefix(60))'")
-        }
         guard let absolute = spec.excludedKeys.first(where: { $0.hasPrefix(bytes: "/") || KeyOwner(key: $0) != nil })
         else { return }
         throw Refusal(
             .invalid,
-            "the label \(BackupLabel.excludeKeys) takes prefixes below that of the stack, such as 'locks/', not '\(absolute.prefix(80))'"
+            "the label \(Label.excludeKeys) takes prefixes below that of the stack, such as 'locks/', not '\(absolute.prefix(80))'"
         )
     }
 
@@ -29,7 +24,7 @@ enum StackKeyRules {
         let old = DiscoveryLimits(labels: isSameOwner ? former?.labels : nil)
         let new = DiscoveryLimits(labels: spec.labels)
         for kind in DiscoveryLimits.Kind.allCases where new[kind] > max(old[kind], kind.standard) {
-            try view.check(.admin, .service, with: spec.labels, for: "a \(kind.rawValue) above \(kind.standard)")
+            try view.check(.admin, .service, with: spec.labels, for: "a \(kind.label) above \(kind.standard)")
         }
         if !isSameOwner, let owner = spec.keyOwner { try checkExistingKeys(of: owner, in: view) }
     }

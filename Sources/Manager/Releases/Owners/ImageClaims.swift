@@ -26,7 +26,7 @@ struct ImageClaims {
 
     /// The rows for the images that a release builds, and that are free.
     func ofRelease(_ spec: ReleaseSpec) async -> [ImageOwner] {
-        let built = spec.stack.services.filter { $0.spec.labels?[PinnedImage.builtLabel] != nil }
+        let built = spec.stack.services.filter { $0.spec.labels?[Label.built.name] != nil }
         var rows: [ImageOwner] = []
         for repository in Set(built.map(\.spec.pinnedImage.repository))
         where !view.snapshot.has(ImageOwner.self, repository) {

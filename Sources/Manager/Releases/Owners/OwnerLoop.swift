@@ -43,7 +43,7 @@ struct OwnerLoop: Sendable {
             return
         }
         try transaction.setOwner(of: stack, to: owner)
-        let built = snapshot.services(of: stack).filter { $0.spec.labels?[PinnedImage.builtLabel] != nil }
+        let built = snapshot.services(of: stack).filter { $0.spec.labels?[Label.built.name] != nil }
         for repository in Set(built.map(\.spec.pinnedImage.repository)) where !snapshot.has(ImageOwner.self, repository)
         {
             let isShared = snapshot.contains(Service.self) {

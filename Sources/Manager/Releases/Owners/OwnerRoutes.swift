@@ -48,7 +48,7 @@ enum OwnerRoutes {
             [record.upstream?.authorID, record.upstream?.token.flatMap(AccessToken.parts)?.id].contains(token.id)
         }
         let updated = Set(
-            snapshot.all(Service.self) { $0.spec.labels?[ImageUpdateLabel.update] != nil }.compactMap(\.spec.stack))
+            snapshot.all(Service.self) { $0.spec.labels?[Label.imageUpdate.name] != nil }.compactMap(\.spec.stack))
         return followed.map {
             "\($0.id) stops following its repository, until somebody takes it over with 'clusterctl stack configure \($0.id) --follow'"
         }

@@ -43,7 +43,7 @@ struct SleepObstacles {
         let name = service.name ?? service.id
         if service.spec.endpointSpec?.ports?.isEmpty == false { return "\(name) publishes a port" }
         if service.spec.isOnHostNetwork { return "\(name) is on the host's network" }
-        if service.spec.labels?[CSILabel.plugin] != nil { return "\(name) is a CSI plugin" }
+        if service.spec.labels?[Label.csiPlugin.name] != nil { return "\(name) is a CSI plugin" }
         if plan.services[service.id]?.routes.contains(where: { $0.route.tls == .passthrough }) == true {
             return "\(name) has a route for TCP or with TLS passthrough"
         }

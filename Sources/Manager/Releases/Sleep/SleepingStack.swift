@@ -32,7 +32,7 @@ struct SleepingStack {
         self.snapshot = snapshot
         let ids = Set(services.map(\.id))
         mains = services.filter { groups.main(of: $0.id).map(ids.contains) != true }
-        let labels = services.compactMap { $0.spec.labels?[ServiceSleep.label] }
+        let labels = services.compactMap { $0.spec.labels?[Label.sleep.name] }
         idleTime = labels.contains(ServiceSleep.off) ? nil : labels.compactMap(ServiceSleep.time).max()
         let byName = services.byName
         for service in services {
@@ -102,15 +102,10 @@ extension ServiceSpec {
 
     /// - Throws: `Refusal` for a wrong label for sleep.
     func checkSleepLabel() throws(Refusal) {
-        guard let text = labels?[ServiceSleep.label], text != ServiceSleep.off else { return }
-        guard ServiceSleep.time(text) != nil else {
-            throw Refusal(
-                .invalid,
-                "the label \(ServiceSleep.label) must be off or \(ServiceSleep.timeRange), not '\(text.prefix(60))'")
-        }
+        guard let text = labels?[Label.sleep.name], text != ServiceSleep.off else { return }
         guard stack != nil else {
             throw Refusal(
-                .invalid, "the label \(ServiceSleep.label) needs a stack. Deploy the service from a Compose file")
+                .invalid, "the label \(Label.sleep) needs a stack. Deploy the service from a Compose file")
         }
     }
 }

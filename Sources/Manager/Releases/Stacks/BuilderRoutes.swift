@@ -83,7 +83,7 @@ enum BuilderRoutes {
         let (missing, snapshot) = (builders.filter { $0.isUnavailable == true }.map(\.architecture), view.snapshot)
         guard !missing.isEmpty else { return }
         let built = view.all(Service.self).filter {
-            $0.spec.stack == stack && $0.spec.labels?[PinnedImage.builtLabel] != nil
+            $0.spec.stack == stack && $0.spec.labels?[Label.built.name] != nil
         }
         for task in built.flatMap({ snapshot.tasks(ofService: $0.id) }) where task.desiredState <= .running {
             guard snapshot.isBound(task), let node = snapshot.get(Node.self, task.nodeID ?? ""),

@@ -111,7 +111,7 @@ extension Transaction {
         let services = spec.stack.services
         release.images = Set(spec.images.values.map(\.name) + services.flatMap(\.spec.taskTemplate.mountedImages))
             .sorted()
-        let built = services.filter { $0.spec.labels?[PinnedImage.builtLabel] != nil }
+        let built = services.filter { $0.spec.labels?[Label.built.name] != nil }
         release.builtImages = Set(built.compactMap { spec.images[$0.name]?.name }).sorted()
         release.services = Set(services.map(\.name) + spec.spared).sorted()
         release.files = spec.stack.files.map(\.spec.name)

@@ -46,7 +46,7 @@ struct IdentityClaims: Encodable, Sendable {
 
     /// A one-time command has the identity of the service that it runs for, if its author could change that service too.
     private static func represented(by service: Service, _ snapshot: Snapshot) -> Service {
-        guard service.spec.isOneTimeCommand, let name = service.spec.labels?[LifetimeLabel.commandService],
+        guard service.spec.isOneTimeCommand, let name = service.spec.labels?[Label.commandService.name],
             let original = snapshot.named(Service.self, name).first, original.spec.stack == service.spec.stack,
             service.controls(original)
         else { return service }

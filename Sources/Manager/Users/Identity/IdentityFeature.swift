@@ -1,6 +1,4 @@
 package import ControlAPI
-package import Model
-import Planning
 
 /// The identity tokens of tasks, and the keys that sign them.
 package struct IdentityFeature: LeaderFeature {
@@ -11,12 +9,4 @@ package struct IdentityFeature: LeaderFeature {
     }
 
     package func register(in leader: inout LeaderRoutes) { IdentityRoutes.register(in: &leader) }
-
-    package func check(_ spec: ServiceSpec) throws {
-        guard let audience = spec.labels?[TaskIdentity.label], !TaskIdentity.isAudience(audience) else { return }
-        throw Refusal(
-            .invalid,
-            "the label \(TaskIdentity.label) must be one audience without spaces or commas, such as vault or "
-                + "sts.amazonaws.com, not '\(audience.prefix(60))'")
-    }
 }

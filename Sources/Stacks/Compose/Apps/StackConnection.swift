@@ -142,10 +142,10 @@ package struct StackConnection: Codable, Sendable, Equatable {
             values[String($0.cut(byte: "=").before)] == nil
         }
         spec.taskTemplate.containerSpec?.env = others + entries.map { "\($0.key)=\($0.value)" }
-        let earlier: [String] = [spec.labels?[StackLabel.connections]].compactMap(\.self)
+        let earlier: [String] = [spec.labels?[Label.connections.name]].compactMap(\.self)
         let renamed = others.filter(hasValue).map { String($0.cut(byte: "=").before) }
         let listed: [String] = earlier + (entries.map(\.key) + renamed).map { "\(provider):\($0)" }
-        spec.labels?[StackLabel.connections] = listed.joined(separator: ",")
+        spec.labels?[Label.connections.name] = listed.joined(separator: ",")
     }
 
     enum CodingKeys: String, CodingKey {

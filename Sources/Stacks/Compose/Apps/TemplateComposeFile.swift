@@ -17,8 +17,6 @@ struct TemplateComposeFile {
     /// Templates mount them out of habit, and each would need an administrator.
     private static let clockFiles: Set<String> = ["/etc/localtime", "/etc/timezone"]
 
-    private static let routeLabel = "martlet.route"
-
     private var root: Setting
     private let variables: [String: String]
     /// The paths of the project that services mount.
@@ -89,7 +87,9 @@ struct TemplateComposeFile {
                     + "use --label \(name):martlet.routes.tcp=PORT:TARGET/tcp")
         }
         for (name, own) in Dictionary(grouping: routes, by: \.service) {
-            set(label: Self.routeLabel, own.map { "\($0.host)\($0.path):\($0.port)" }.joined(separator: ", "), of: name)
+            set(
+                label: Label.route.name, own.map { "\($0.host)\($0.path):\($0.port)" }.joined(separator: ", "), of: name
+            )
         }
     }
 
@@ -111,7 +111,7 @@ struct TemplateComposeFile {
                     at: nil)
             }
             let fitting = all.filter {
-                !first.hasPrefix(bytes: Self.routeLabel) || addedLabels[$0]?[Self.routeLabel] != nil
+                !first.hasPrefix(bytes: Label.route.name) || addedLabels[$0]?[Label.route.name] != nil
             }
             for name in second == nil ? fitting : [String(first)] {
                 set(label: String(second ?? first), String(value), of: name)

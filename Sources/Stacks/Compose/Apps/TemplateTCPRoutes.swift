@@ -29,7 +29,7 @@ struct TemplateTCPRoutes {
         }
         for route in set.routes where route.problem == nil {
             guard let port = route.tcpPort, !published.contains(port) else { continue }
-            let label = "martlet.routes.tcp-\(port)"
+            let label = "\(Label.namedRoutes.prefix)tcp-\(port)"
             labels[label] = "\(port):\(route.port ?? port)/tcp"
             labels[label + ".allow"] = route.options.allowedRanges?.joined(separator: ",")
             labels[label + ".proxy-protocol"] = route.options.proxyProtocol?.rawValue

@@ -12,7 +12,9 @@ extension ServiceConversion {
         let command = entrypoint == nil ? words("command") : settings.list("command")
         var container = ContainerSpec(image: image, command: entrypoint, args: command, env: environment())
         for (label, value) in settings.rest["labels"]?.fields?.entries ?? []
-        where label.hasPrefix(bytes: "martlet.") && !RouteLabels.isLabel(label) && !ServiceSpec.isAdoptedLabel(label) {
+        where label.hasPrefix(bytes: Label.namespace) && !RouteLabels.isLabel(label)
+            && !ServiceSpec.isAdoptedLabel(label)
+        {
             note("\(label) has no effect on containers. Move it to deploy.labels", "labels", at: value.place)
         }
         container.labels = try names.labels(settings.pairs("labels"))

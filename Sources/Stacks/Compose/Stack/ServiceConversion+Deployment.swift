@@ -8,13 +8,13 @@ extension ServiceConversion {
         var deploy = settings.below("deploy")
         var labels = try names.labels(deploy.pairs("labels"))
         labels[Stack.imageLabel] = image
-        labels[StackLabel.containerName] = settings.rest["container_name"].flatMap { $0.isNull ? nil : $0.text }
-        labels[Stack.platformLabel] = settings.rest["platform"].flatMap { $0.isNull ? nil : $0.text }
+        labels[Label.containerName.name] = settings.rest["container_name"].flatMap { $0.isNull ? nil : $0.text }
+        labels[Label.platform.name] = settings.rest["platform"].flatMap { $0.isNull ? nil : $0.text }
         let scale = try settings.integer("scale", in: 0...Int64(Stack.mostReplicas))
         let replicas = try deploy.integer("replicas", in: 0...Int64(Stack.mostReplicas)) ?? scale
         let mode = try deploy.choice("mode", of: ["replicated", "global", "replicated-job", "global-job"])
         spec.mode = try self.mode(mode ?? "replicated", replicas.map { UInt64($0) })
-        if spec.mode?.replicated != nil { labels[Stack.replicasLabel] = "\(replicas ?? 1)" }
+        if spec.mode?.replicated != nil { labels[Label.replicas.name] = "\(replicas ?? 1)" }
         spec.labels = labels
         let endpoint = try deploy.choice("endpoint_mode", of: ["vip", "dnsrr"]).flatMap(EndpointSpec.Mode.init)
         spec.endpointSpec = EndpointSpec(mode: endpoint ?? .vip)

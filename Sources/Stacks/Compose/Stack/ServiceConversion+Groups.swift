@@ -4,10 +4,8 @@ import Platform
 
 /// Settings that join a service with the tasks of another one.
 extension ServiceConversion {
-    /// On a service's containers: changes with its `pre_start`, so that the steps run again.
-    private static let stepsLabel = "martlet.pre-start"
     /// Labels that configure a service or its routes. Its steps do not inherit them.
-    private static let settingPrefixes = ["martlet.", "traefik."]
+    private static let settingPrefixes = [Label.namespace, "traefik."]
 
     /// The service whose network namespace `network_mode: service:NAME` names; by its name in the file.
     mutating func mainService() throws(ComposeError) -> String? {
@@ -63,7 +61,7 @@ extension ServiceConversion {
             report(taker)
         }
         let text = YAMLWriter.text(of: steps)
-        service.spec.taskTemplate.containerSpec?.labels?[Self.stepsLabel] = Digest.hex(
+        service.spec.taskTemplate.containerSpec?.labels?[Label.preStart.name] = Digest.hex(
             Digest.sha256(Array(text.utf8)).prefix(6))
         for step in result { service.dependencies[step.key] = .started }
         return result
@@ -99,14 +97,14 @@ extension ServiceConversion {
             container.hostOptions = options
         }
         var labels = self.names.labels([
-            GroupLabels.beforeLabel: service.spec.name ?? "", GroupLabels.orderLabel: "\(number)",
+            Label.initOf.name: service.spec.name ?? "", Label.initOrder.name: "\(number)",
             Stack.imageLabel: container.image,
         ])
         // A step belongs to the team of its service, and may be the first to create its volumes.
         let inherited = (service.spec.labels ?? [:]).filter { !Self.settingPrefixes.contains(where: $0.key.hasPrefix) }
         labels.merge(inherited) { own, _ in own }
         labels.merge(service.spec.isolation.labels) { own, _ in own }
-        if try taker.flag("per_replica") != true { labels[GroupLabels.onceLabel] = "true" }
+        if try taker.flag("per_replica") != true { labels[Label.initOnce.name] = "true" }
         var task = TaskSpec(containerSpec: container)
         task.restartPolicy = RestartPolicy(condition: RestartPolicy.Condition.none, maxAttempts: 0)
         var result = StackService(

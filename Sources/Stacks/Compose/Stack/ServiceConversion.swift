@@ -51,8 +51,8 @@ struct ServiceConversion {
         try deployment(&spec, image)
         try routes(of: &spec, &files)
         spec.adoptLabels()
-        if let main { spec.labels?[GroupLabels.besideLabel] = names.scoped(main) }
-        if spec.group != nil { spec.labels?[Stack.replicasLabel] = nil }
+        if let main { spec.labels?[Label.group.name] = names.scoped(main) }
+        if spec.group != nil { spec.labels?[Label.replicas.name] = nil }
         if main != nil { spec.mode = .replicated(1) }
         spec.taskTemplate.containerSpec?.hostOptions = try hostOptions()
         let replicas = spec.mode?.replicated?.replicas ?? 1

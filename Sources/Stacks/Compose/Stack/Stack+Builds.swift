@@ -8,7 +8,7 @@ extension Stack {
         let names = Set(services.compactMap(\.build).flatMap(\.names))
         for place in services.indices {
             let image = PinnedImage(services[place].spec.taskTemplate.containerSpec?.image ?? "")
-            if names.contains(image.familiarName) { services[place].spec.labels?[PinnedImage.builtLabel] = "true" }
+            if names.contains(image.familiarName) { services[place].spec.labels?[Label.built.name] = "true" }
         }
     }
 

@@ -8,12 +8,12 @@ extension Stack {
         var seen: Set<String> = []
         for variable in variables.joined() where seen.insert(variable).inserted {
             let members = services.indices.filter {
-                variables[$0].contains(variable) && services[$0].spec.labels?[ImageUpdateLabel.group] == nil
+                variables[$0].contains(variable) && services[$0].spec.labels?[Label.imageGroup.name] == nil
             }
-            guard members.contains(where: { services[$0].spec.labels?[ImageUpdateLabel.update] != nil }),
+            guard members.contains(where: { services[$0].spec.labels?[Label.imageUpdate.name] != nil }),
                 Set(members.map { services[$0].spec.taskTemplate.containerSpec?.image }).count > 1
             else { continue }
-            for index in members { services[index].spec.labels?[ImageUpdateLabel.group] = variable }
+            for index in members { services[index].spec.labels?[Label.imageGroup.name] = variable }
         }
     }
 }

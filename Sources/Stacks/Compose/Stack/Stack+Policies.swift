@@ -5,7 +5,7 @@ import Platform
 extension Stack {
     /// Gives every service the stack's denial. Otherwise those that are created before its service would run without it.
     static func spreadDenial(among services: inout [StackService]) throws(ComposeError) {
-        let label = PolicyLabels.stackDenial
+        let label = Label.denyStack.name
         guard let value = services.lazy.compactMap({ $0.spec.labels?[label] }).first else { return }
         for index in services.indices {
             if let own = services[index].spec.labels?.updateValue(value, forKey: label), own != value {

@@ -24,11 +24,11 @@ extension Stack {
         guard let index = web ?? (publishing.count == 1 ? publishing.first : nil) else { return }
         let spec = services[index].spec
         guard !spec.isJob, spec.group == nil, !spec.isOnHostNetwork, !spec.hasNoNetwork else { return }
-        services[index].spec.labels?[RouteLabels.main] = host + (ports[index].first.map { ":\($0.targetPort)" } ?? "")
+        services[index].spec.labels?[Label.route.name] = host + (ports[index].first.map { ":\($0.targetPort)" } ?? "")
     }
 
     /// Makes the stack a preview, which shares nothing with other stacks: it has its own images, networks and empty volumes, no external
-    /// secrets and configs, and no published ports. It keeps only the settings that `SettingTable` allows.
+    /// secrets and configs, and no published ports. It keeps only the settings that `Label` and `SettingTable` allow.
     ///
     /// - Parameters:
     ///   - host: its main host; nil leaves out all routes.
@@ -88,7 +88,7 @@ extension Stack {
         protectRoutes(options)
         // The owner's time replaces that of the branch, so that no branch keeps its preview awake.
         if let time = options.sleep {
-            for index in services.indices { services[index].spec.labels?[ServiceSleep.label] = time }
+            for index in services.indices { services[index].spec.labels?[Label.sleep.name] = time }
         }
         if hasData { closeWaysOut() }
         Self.groupByVolumes(&services)
@@ -126,7 +126,7 @@ extension Stack {
         if let group = spec.group, ownService(group.service) == nil {
             return "the label \(group.label)=\(group.service.prefix(80)), which names a service outside of it"
         }
-        if let label = spec.labels?.keys.filter({ SettingTable.labels[$0]?.preview == .refuse }).min() {
+        if let label = spec.labels?.keys.filter({ Label.declaration(of: $0)?.inCopies == .refused }).min() {
             return "the label \(label)"
         }
         var options = container.options
@@ -146,7 +146,7 @@ extension Stack {
     private mutating func limitReplicas(of service: inout StackService) {
         guard service.spec.mode?.replicated?.replicas ?? 0 > Self.previewReplicas else { return }
         service.spec.mode = .replicated(Self.previewReplicas)
-        service.spec.labels?[Self.replicasLabel] = "\(Self.previewReplicas)"
+        service.spec.labels?[Label.replicas.name] = "\(Self.previewReplicas)"
         notices.append(
             Notice(
                 "\(copyNoun) runs \(Self.previewReplicas) replicas", subject: "service \(service.key)",
@@ -154,29 +154,25 @@ extension Stack {
         )
     }
 
-    /// The labels that a preview keeps. Names of other services are left out, and its own get their full names, so that they cannot
-    /// mean a service outside of it while its own does not exist yet.
-    private func previewLabels(_ labels: [String: String]?) -> [String: String] {
-        var kept: [String: String] = [:]
+    /// Leaves out the names of services outside of the stack. Its own get their full names, so that they cannot mean a
+    /// service outside of it while its own does not exist yet.
+    private func namingOwnServices(_ labels: [String: String]?) -> [String: String]? {
+        var result = labels
         for (label, value) in labels ?? [:] {
-            switch SettingTable.labels[label]?.preview ?? (SettingTable.isReserved(label: label) ? .drop : .keep) {
-            case .keep: kept[label] = value
-            case .adapt where RouteLabels.isLabel(label): kept[label] = value
-            case .adapt:
-                let own = value.split(byte: ",").compactMap { entry -> String? in
-                    let (service, option) = String(entry).trimmed.cut(byte: ":")
-                    return ownService(service).map { $0 + (option.map { ":\($0)" } ?? "") }
-                }
-                kept[label] = own.isEmpty ? nil : own.joined(separator: ",")
-            case .drop, .refuse: break
+            guard case .services? = Label.declaration(of: label)?.syntax else { continue }
+            let own = value.split(byte: ",").compactMap { entry -> String? in
+                let (service, option) = String(entry).trimmed.cut(byte: ":")
+                return ownService(service).map { $0 + (option.map { ":\($0)" } ?? "") }
             }
+            result?[label] = own.isEmpty ? nil : own.joined(separator: ",")
         }
-        return kept
+        return result
     }
 
     private func separate(
         _ service: inout StackService, from external: Set<String>, images: [String: String], hasData: Bool
     ) {
+        service.spec.isolate(as: .preview)
         guard var container = service.spec.taskTemplate.containerSpec else { return }
         container.mounts = container.mounts?.map { mount in
             guard mount.type == .volume || mount.type == .cluster, let source = mount.source else { return mount }
@@ -190,13 +186,7 @@ extension Stack {
         }
         container.secrets?.removeAll { external.contains($0.name ?? "") }
         container.configs?.removeAll { external.contains($0.name ?? "") }
-        // Clients of the catalog must not take it for the stack itself. A variable for one port would win over the label.
-        container.labels = previewLabels(container.labels).filter { !RouteLabels.isLabel($0.key) }
-        container.labels?["SERVICE_IGNORE"] = "true"
-        container.env?.removeAll { variable in
-            let words = variable.cut(byte: "=").before.uppercased().split(byte: "_")
-            return words.count == 3 && words[0] == "SERVICE" && UInt16(words[1]) != nil && words[2] == "IGNORE"
-        }
+        container.labels = namingOwnServices(container.labels)?.filter { !RouteLabels.isLabel($0.key) }
         if let image = images[PinnedImage(container.image).familiarName] {
             container.image = image
             service.spec.labels?[Self.imageLabel] = image
@@ -209,8 +199,7 @@ extension Stack {
             own.target = scoped(attachment.target)
             return own
         }
-        service.spec.endpointSpec?.ports = nil
         service.portRanges = []
-        service.spec.labels = previewLabels(service.spec.labels)
+        service.spec.labels = namingOwnServices(service.spec.labels)
     }
 }

@@ -5,7 +5,7 @@ import Platform
 extension Stack {
     /// Leaves out the jobs that have a schedule, and the members of their groups.
     mutating func removeScheduledJobs() {
-        let jobs = services.filter { $0.spec.labels?["martlet.schedule"] != nil }
+        let jobs = services.filter { $0.spec.labels?[Label.schedule.name] != nil }
         let names = Set(jobs.flatMap { [$0.key, $0.name] })
         let keys = Set(services.filter { names.contains($0.spec.group?.service ?? $0.key) }.map(\.key))
         services.removeAll { keys.contains($0.key) }
@@ -20,7 +20,7 @@ extension Stack {
         for index in networks.indices { networks[index].isInternal = true }
         for index in services.indices {
             services[index].spec.taskTemplate.logDriver = nil
-            services[index].spec.labels?[BackupLabel.include] = "false"
+            services[index].spec.labels?[Label.backup.name] = "false"
             // A member of a group has the networks of its main service.
             if services[index].spec.group == nil { services[index].spec.taskTemplate.containerSpec?.useOwnResolver() }
         }

@@ -36,7 +36,7 @@ extension Stack {
                 let place = route.host.text + route.path
                 guard route.reachesTasks, route.match != .exact, !own.contains(place), places.insert(place).inserted
                 else { continue }
-                let label = "martlet.routes.traefik-\(places.count)"
+                let label = "\(Label.namedRoutes.prefix)traefik-\(places.count)"
                 services[index].spec.labels?[label] = place + (route.port.map { ":\($0)" } ?? "")
                 for (option, value) in options { services[index].spec.labels?["\(label).\(option)"] = value }
             }
@@ -79,7 +79,7 @@ extension Stack {
                 origins.insert("\(moved)=\(former)")
                 return moved
             }
-            services[index].spec.labels?[RouteProtections.previewHostsLabel] =
+            services[index].spec.labels?[Label.previewHosts.name] =
                 origins.isEmpty ? nil : origins.sorted().joined(separator: ",")
         }
         guard let host, !hosts.isEmpty else { return }

@@ -119,8 +119,8 @@ extension Stack {
             for link in settings["services"]?.fields?[service.key]?["links"]?.list ?? [] {
                 let (key, alias) = (link.text ?? "").cut(byte: ":")
                 guard let index = services.firstIndex(where: { $0.key == key }) else { continue }
-                if services[index].spec.labels?[StackLabel.containerName] != nil {
-                    services[index].spec.labels?[StackLabel.linked] = "true"
+                if services[index].spec.labels?[Label.containerName.name] != nil {
+                    services[index].spec.labels?[Label.linked.name] = "true"
                 }
                 guard let alias else { continue }
                 let networks = services[index].spec.taskTemplate.networks ?? []
@@ -182,7 +182,7 @@ extension Stack {
             needs[service.key] = all
             let own = zip(services, groups).filter { $1.contains(where: groups[index].contains) }.map(\.0.key)
             let keys = all.subtracting(own).sorted()
-            services[index].spec.labels?[StackLabel.dependsOn] = keys.isEmpty ? nil : keys.joined(separator: ",")
+            services[index].spec.labels?[Label.dependsOn.name] = keys.isEmpty ? nil : keys.joined(separator: ",")
         }
     }
 

@@ -2,9 +2,6 @@ public import Model
 
 /// The labels in which deployments record what they have done. The files do not have them.
 extension Stack {
-    /// On a service with `build`: the fingerprint of the sources from which a deployment last built its image.
-    public static let sourcesLabel = "martlet.stack.sources"
-
     /// Copies these labels from the running services. Dropping them would be a change, and could replace tasks.
     public mutating func keepRecords(of running: [ServiceSpec]) {
         for index in services.indices {
@@ -18,7 +15,7 @@ extension ServiceSpec {
     /// Replaces its records by those of another spec. The records of a build hold only for the same image.
     public mutating func keepRecords(of other: ServiceSpec?) {
         let images = [self, other].map { PinnedImage($0?.taskTemplate.containerSpec?.image ?? "").familiarName }
-        for label in [Stack.sourcesLabel, PinnedImage.stagingBuildLabel] {
+        for label in [Label.sources.name, Label.stagingBuild.name] {
             labels?[label] = images[0] == images[1] ? other?.labels?[label] : nil
         }
         renewal = other?.renewal

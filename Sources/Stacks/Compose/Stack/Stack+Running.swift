@@ -37,7 +37,7 @@ extension Stack {
         for kind in [StackFile.Kind.secret, .config] {
             for spec in all[kind] ?? [] where spec.labels?[Self.nameLabel] == name {
                 files.removeAll { $0.kind == kind && $0.spec.name == spec.name }
-                files.append(StackFile(kind: kind, spec: spec, hasOwnName: spec.labels?[Self.fileLabel] == nil))
+                files.append(StackFile(kind: kind, spec: spec, hasOwnName: spec.labels?[Label.stackFile.name] == nil))
             }
         }
     }

@@ -55,7 +55,7 @@ extension Stack {
     private mutating func holdBack() {
         for index in services.indices {
             services[index].spec.labels = services[index].spec.labels?.filter { !RouteLabels.isLabel($0.key) }
-            if services[index].spec.labels?["martlet.schedule"] != nil { services[index].spec.isStopped = true }
+            if services[index].spec.labels?[Label.schedule.name] != nil { services[index].spec.isStopped = true }
         }
         omissions.append(
             Omission(

@@ -10,7 +10,7 @@ extension Stack {
         let placed = services.indices.filter {
             let spec = services[$0].spec
             return spec.mode?.global == nil && spec.mode?.globalJob == nil && spec.group == nil
-                && spec.labels?["martlet.placement.lost-node"] != "replace"
+                && spec.labels?[Label.lostNode.name] != "replace"
         }
         // A path inside a folder that a service writes to is a part of that folder, also where it is read-only. Commas separate the names.
         let folders = placed.flatMap { mounts[$0].compactMap(\.writableFolder) }.filter { !$0.contains(byte: ",") }
@@ -40,9 +40,9 @@ extension Stack {
             }
             for index in group.services {
                 let others = constraints.subtracting(services[index].spec.taskTemplate.placement?.constraints ?? [])
-                services[index].spec.labels?[VolumeLabel.group] = group.volumes.union(own).sorted().joined(
+                services[index].spec.labels?[Label.volumeGroup.name] = group.volumes.union(own).sorted().joined(
                     separator: ",")
-                services[index].spec.labels?[VolumeLabel.groupConstraints] =
+                services[index].spec.labels?[Label.volumeConstraints.name] =
                     others.isEmpty ? nil : others.sorted().joined(separator: "\n")
             }
         }

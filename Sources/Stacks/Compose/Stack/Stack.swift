@@ -9,19 +9,12 @@ public struct Stack: Codable, Sendable {
     public static let nameLabel = StackLabel.name
     /// The image of a service as its file names it.
     public static let imageLabel = StackLabel.image
-    /// The number of replicas that the file named when a service was deployed, so that scaling by hand is told from it.
-    public static let replicasLabel = StackLabel.replicas
-    /// The `platform` that the file names. Platforms without this label come from `docker stack deploy`.
-    public static let platformLabel = "martlet.stack.platform"
-    /// On secrets and configs: the name in the file. They are removed when no service needs their content any more.
-    public static let fileLabel = "martlet.stack.file"
-    /// On secrets and configs with a name of their own: tells whether the content is still the same.
-    public static let digestLabel = "martlet.stack.digest"
 
     /// Whether a stack whose secrets have these labels may set `ProjectSources.sharesDigests`. It must keep the names of its secrets,
     /// because new ones would replace its tasks.
     public static func sharesDigests(secretLabels: [[String: String]]) -> Bool {
-        secretLabels.isEmpty || secretLabels.contains { $0[fileLabel] != nil && $0[digestLabel] != nil }
+        secretLabels.isEmpty
+            || secretLabels.contains { $0[Label.stackFile.name] != nil && $0[Label.fileDigest.name] != nil }
     }
 
     /// The most replicas that managers accept for a service.

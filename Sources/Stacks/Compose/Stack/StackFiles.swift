@@ -109,9 +109,9 @@ struct StackFiles {
         let mark = Digest.hex(digest.prefix(6))
         let longest = FileLimits.nameBytes - mark.utf8.count - 1
         var labels = try names.labels(taker.pairs("labels"))
-        labels[own == nil ? Stack.fileLabel : Stack.digestLabel] = own == nil ? key : mark
+        labels[own == nil ? Label.stackFile.name : Label.fileDigest.name] = own == nil ? key : mark
         // `Stack.sharesDigests` recognises such a secret by both labels.
-        if sharesDigest { labels[Stack.digestLabel] = mark }
+        if sharesDigest { labels[Label.fileDigest.name] = mark }
         for (unknown, value) in taker.rest.entries where !value.isNull {
             notices.append(Notice("not supported", subject: "\(kind) \(key)", key: unknown, at: value.place))
         }

@@ -2,7 +2,7 @@ import Platform
 
 /// The inputs of a staging stack's builds that production may not share. A promotion compares them.
 public struct StagingBuilds: Sendable {
-    /// What one image was built with: the value of the label `PinnedImage.stagingBuildLabel`.
+    /// What one image was built with: the value of the label `Label.stagingBuild`.
     public struct Record: Codable, Sendable, Equatable {
         /// Slow digests of the values by the names of the variables, because readers of the service see them. Empty for no value.
         var digests: [String: String]

@@ -42,8 +42,8 @@ package enum TemplateReach {
         let labels = (spec.labels ?? [:]).merging(spec.taskTemplate.containerSpec?.labels ?? [:]) { own, _ in own }
         let names = Set(stack.services.flatMap { [$0.key, $0.name] } + [stack.name])
         return labels.filter { key, value in
-            guard let powers = SettingTable.labels[key]?.powers, !key.hasPrefix(bytes: "martlet.stack."),
-                !["martlet.ports.local", "martlet.ports.addresses"].contains(key)
+            guard let powers = Label.declaration(of: key)?.powers, !key.hasPrefix(bytes: Label.stackNotes.prefix),
+                ![Label.localPorts.name, Label.portAddresses.name].contains(key)
             else { return false }
             let isOwn = powers.contains(.namesObject) && names.contains(value)
             return !isOwn && !powers.isDisjoint(with: [.reachesNode, .namesObject, .claims])

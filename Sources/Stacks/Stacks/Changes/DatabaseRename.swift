@@ -47,7 +47,7 @@ struct DatabaseRename {
     /// The volumes and directories in which a database server other than a cache keeps its files.
     private static func dataSources(of spec: ServiceSpec) -> [String] {
         let program = ServiceProgram(spec)
-        guard !program.isKeyValueStore, !spec.isJob, spec.labels?["martlet.placement.lost-node"] != "replace" else {
+        guard !program.isKeyValueStore, !spec.isJob, spec.labels?[Label.lostNode.name] != "replace" else {
             return []
         }
         return (spec.taskTemplate.containerSpec?.mounts ?? []).filter {

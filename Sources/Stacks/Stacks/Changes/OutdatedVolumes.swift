@@ -5,14 +5,14 @@ import Model
 import Platform
 
 /// Finds the volumes of a stack that lack newer files of its images or of its project. Only nodes see the files, and
-/// report them by `VolumeLabel.outdated`.
+/// report them by `Label.outdated`.
 package enum OutdatedVolumes {
     /// Empty if the caller has no permission to list volumes and tasks.
     ///
     /// - Parameter renews: whether the anonymous volumes are about to be renewed.
     package static func omissions(of stack: Stack, renews: Bool = false, _ engine: EngineClient) async -> [Omission] {
         let all = (try? await engine.fetch([VolumeSummary].self, ["cluster", "volumes"])) ?? []
-        let volumes = all.filter { $0.labels?[VolumeLabel.outdated] != nil }
+        let volumes = all.filter { $0.labels?[Label.outdated.name] != nil }
         guard !volumes.isEmpty else { return [] }
         let filters = EngineClient.filters(["label": ["\(Stack.nameLabel)=\(stack.name)"]])
         let tasks = (try? await engine.fetch([ClusterTask].self, ["tasks"], query: [filters])) ?? []
@@ -23,9 +23,9 @@ package enum OutdatedVolumes {
     static func omissions(of stack: Stack, among volumes: [VolumeSummary], tasks: [ClusterTask]) -> [Omission] {
         let mounts = stack.services.flatMap { $0.spec.taskTemplate.containerSpec?.mounts ?? [] }
         return volumes.compactMap { volume in
-            guard let value = volume.labels?[VolumeLabel.outdated] else { return nil }
+            guard let value = volume.labels?[Label.outdated.name] else { return nil }
             if let options = mounts.first(where: { $0.volumeName == volume.name })?.volumeOptions,
-                let path = options.labels?[ProjectVolume.pathLabel]
+                let path = options.labels?[Label.projectPath.name]
             {
                 guard !stack.hasDatabase(in: volume.name) else { return nil }
                 guard value == VolumeLabel.wholeSeed else {

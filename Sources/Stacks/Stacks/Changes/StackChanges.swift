@@ -198,7 +198,7 @@ package struct StackChanges {
             return files.append(file)
         }
         guard file.hasOwnName,
-            present.spec.labels?[Stack.digestLabel] != file.spec.labels?[Stack.digestLabel]
+            present.spec.labels?[Label.fileDigest.name] != file.spec.labels?[Label.fileDigest.name]
         else { return }
         throw Failure(
             "the \(kind.rawValue) \(file.spec.name) exists with other content, or was made by another program",
@@ -226,7 +226,7 @@ package struct StackChanges {
                 hint: "Run 'clusterctl service rm \(name)' and deploy again.")
         }
         spec = spec.keepingScale(of: existing.spec)
-        let label = Stack.replicasLabel
+        let label = Label.replicas.name
         if let written = existing.spec.labels?[label], written == spec.labels?[label],
             let replicas = existing.spec.mode?.replicated, replicas != spec.mode?.replicated
         {
@@ -240,7 +240,7 @@ package struct StackChanges {
         // An image that somebody has set by hand since is another one than the files name.
         if let written = spec.labels?[image], existing.spec.labels?[image] == written, !resolvesImage,
             let pinned = existing.spec.taskTemplate.containerSpec?.image,
-            PinnedImage(pinned).isSame(as: spec.labels?[ImageUpdateLabel.updatedTo] ?? written)
+            PinnedImage(pinned).isSame(as: spec.labels?[Label.updatedImage.name] ?? written)
         {
             spec.taskTemplate.containerSpec?.image = pinned
             spec.keepPlatforms(of: existing.spec)
@@ -268,7 +268,7 @@ extension ServiceSpec {
 
     /// Keeps the platforms that `docker stack deploy` has read from the image. Removing them would replace all tasks.
     fileprivate mutating func keepPlatforms(of former: ServiceSpec) {
-        guard taskTemplate.placement?.platforms == nil, former.labels?[Stack.platformLabel] == nil,
+        guard taskTemplate.placement?.platforms == nil, former.labels?[Label.platform.name] == nil,
             let platforms = former.taskTemplate.placement?.platforms
         else { return }
         var placement = taskTemplate.placement ?? Placement()

@@ -14,9 +14,6 @@ package struct StackCheck {
     /// Whether the release is a rollback with data.
     private var returnsData = false
 
-    /// A container label in plans only. It stands for the settings that were left out, which replace the tasks.
-    private static let omissionLabel = "martlet.stack.planned"
-
     private var stack: Stack { release.stack }
     private var removed: [Service] { release.prunes ? changes.leftOver : [] }
 
@@ -99,7 +96,7 @@ package struct StackCheck {
                 // Different programs often share a folder, such as one with certificates.
                 let isSameImage =
                     new.spec.pinnedImage.repository == old.spec.pinnedImage.repository
-                    || new.spec.labels?[PinnedImage.builtLabel] != nil
+                    || new.spec.labels?[Label.built.name] != nil
                 let shared = new.spec.writtenPlaces.filter(old.spec.writtenPlaces.contains)
                 guard let place = shared.first(where: { isSameImage || !NodeVolume.isFolder($0) }) else { continue }
                 throw Failure(
@@ -213,7 +210,7 @@ package struct StackCheck {
         spec.endpointSpec?.ports?.removeAll { port in
             removed.contains { $0.blocks(port) } || (change.portHandovers + earlier).contains { $0.frees(port) }
         }
-        if spec != whole { spec.taskTemplate.containerSpec?.labels?[Self.omissionLabel] = "true" }
+        if spec != whole { spec.taskTemplate.containerSpec?.labels?[Label.planned.name] = "true" }
         return spec
     }
 }

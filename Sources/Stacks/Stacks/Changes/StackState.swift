@@ -67,7 +67,7 @@ package struct StackState: Sendable {
         let wanted = Set(stack.files.map(\.spec.name) + (releases ?? []).flatMap(\.files))
         return [FileKind.secret, .config].flatMap { kind in
             files(kind).all.filter { file in
-                file.spec.labels?[Stack.nameLabel] == stack.name && file.spec.labels?[Stack.fileLabel] != nil
+                file.spec.labels?[Stack.nameLabel] == stack.name && file.spec.labels?[Label.stackFile.name] != nil
                     && !wanted.contains(file.spec.name)
                     && !services.contains {
                         file.isUsed(as: kind, by: $0.spec) || file.isUsed(as: kind, by: $0.previousSpec)

@@ -87,11 +87,11 @@ private struct DifferenceList {
                 add("service", of: service.key, value: "(removed)", from: .manualChange)
                 continue
             }
-            if let image = spec.labels?[ImageUpdateLabel.updatedTo],
+            if let image = spec.labels?[Label.updatedImage.name],
                 PinnedImage(image).familiarName == spec.pinnedImage.familiarName
             {
                 add("image", of: service.key, value: image, from: .imageUpdate)
-                wanted.labels?[ImageUpdateLabel.updatedTo] = image
+                wanted.labels?[Label.updatedImage.name] = image
                 wanted.taskTemplate.containerSpec?.image = image
             }
             // A member of a group has the mode of its main service.

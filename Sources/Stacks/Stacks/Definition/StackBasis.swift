@@ -27,11 +27,11 @@ package struct StackBasis: Sendable {
     /// The names of the services that the unfinished releases were to create or change.
     package var touched: Set<String> { Set(unfinished.flatMap(\.changed)) }
 
-    /// The image that the last unfinished release had for a service, with the `Stack.sourcesLabel` of its build; nil without one.
+    /// The image that the last unfinished release had for a service, with the `Label.sources` of its build; nil without one.
     package func unfinishedBuild(for name: String) -> (image: PinnedImage, sources: String)? {
         for spec in unfinished.reversed() {
             guard let service = spec.stack.services.first(where: { $0.name == name })?.spec,
-                let sources = service.labels?[Stack.sourcesLabel]
+                let sources = service.labels?[Label.sources.name]
             else { continue }
             return (spec.images[name].map { PinnedImage($0.name) } ?? service.pinnedImage, sources)
         }

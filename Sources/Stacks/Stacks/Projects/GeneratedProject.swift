@@ -115,7 +115,7 @@ struct GeneratedProject {
         guard process == "web" else { return settings.merging(["restart": .string("always")]) { $1 } }
         var deploy: [String: JSONValue] = ["update_config": .object(["order": .string("start-first")])]
         if let host {
-            deploy["labels"] = .object(["martlet.route": .string("\(host):\(port)")])
+            deploy["labels"] = .object([Label.route.name: .string("\(host):\(port)")])
         } else {
             settings["ports"] = .array([.string("\(port)")])
         }

@@ -230,7 +230,7 @@ extension Service {
 
 extension ServiceSpec {
     /// Whether a schedule or a command starts the job, and not a deployment.
-    var waitsForTrigger: Bool { ["martlet.schedule", "martlet.job.parameters"].contains { labels?[$0] != nil } }
+    var waitsForTrigger: Bool { [Label.schedule.name, Label.jobParameters.name].contains { labels?[$0] != nil } }
 
     /// Why `stack restart` leaves the service alone even if it is named, and what to do; nil if it does not.
     package var restartObstacle: String? {

@@ -62,7 +62,7 @@ package struct Promotion {
         var checked: Set<String?> = []
         var differing: Set<String> = []
         for source in sources.sorted(by: { $0.key < $1.key }).map(\.value) where source.isBuilt {
-            let label = source.labels?[PinnedImage.stagingBuildLabel]
+            let label = source.labels?[Label.stagingBuild.name]
             guard checked.insert(label).inserted else { continue }
             guard let record = StagingBuilds.Record(label: label) else {
                 throw Failure(
@@ -99,7 +99,7 @@ package struct Promotion {
             // A built image keeps production's name. The next build for staging would otherwise move it.
             let name = source.isBuilt ? spec.pinnedImage.name : source.pinnedImage.name
             spec.taskTemplate.containerSpec?.image = name
-            for label in [Stack.sourcesLabel, PinnedImage.stagingBuildLabel] {
+            for label in [Label.sources.name, Label.stagingBuild.name] {
                 spec.labels?[label] = source.labels?[label]
             }
             release.replace(spec)
@@ -130,7 +130,7 @@ package struct Promotion {
 extension ServiceSpec {
     /// Whether it runs an image that its stack builds, and not one that was set by hand.
     fileprivate var isBuilt: Bool {
-        labels?[PinnedImage.builtLabel] != nil
+        labels?[Label.built.name] != nil
             && PinnedImage(labels?[Stack.imageLabel] ?? "").familiarName == pinnedImage.familiarName
     }
 }

@@ -133,11 +133,11 @@ extension ObjectNames {
         if spec.pinnedImage.familiarName == definition.pinnedImage.familiarName {
             spec.taskTemplate.containerSpec?.image = definition.pinnedImage.description
         }
-        if spec.labels?[Stack.replicasLabel] == definition.labels?[Stack.replicasLabel] { spec.mode = definition.mode }
+        if spec.labels?[Label.replicas.name] == definition.labels?[Label.replicas.name] { spec.mode = definition.mode }
         spec.isStopped = definition.isStopped
         guard hasPortRanges else { return spec }
         spec.endpointSpec = definition.endpointSpec
-        spec.labels?[PortAddresses.localLabel] = definition.labels?[PortAddresses.localLabel]
+        spec.labels?[Label.localPorts.name] = definition.labels?[Label.localPorts.name]
         return spec
     }
 }

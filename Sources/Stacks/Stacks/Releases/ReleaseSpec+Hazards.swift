@@ -36,7 +36,7 @@ extension ReleaseSpec {
     /// A service keeps its number of replicas while that in the files stays the same.
     private func secondServer(of spec: ServiceSpec, after running: ServiceSpec?) -> String? {
         var spec = spec
-        if let written = running?.labels?[StackLabel.replicas], written == spec.labels?[StackLabel.replicas] {
+        if let written = running?.labels?[Label.replicas.name], written == spec.labels?[Label.replicas.name] {
             spec.mode = running?.mode
         }
         return SeparateDatabases.hazard(of: spec, after: running)

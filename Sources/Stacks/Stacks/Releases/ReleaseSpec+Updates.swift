@@ -104,7 +104,7 @@ extension EngineClient {
         var result: [String: (written: String, updated: String)] = [:]
         for service in try await spec(of: release).stack.services {
             guard let written = service.spec.labels?[Stack.imageLabel],
-                let updated = service.spec.labels?[ImageUpdateLabel.updatedTo]
+                let updated = service.spec.labels?[Label.updatedImage.name]
             else { continue }
             result[service.key] = (written, updated)
         }
@@ -115,11 +115,11 @@ extension EngineClient {
 extension ServiceSpec {
     /// Whether the stack builds the image or names its digest, so that no registry has a newer one.
     package var hasFixedImage: Bool {
-        labels?[PinnedImage.builtLabel] != nil || PinnedImage(labels?[Stack.imageLabel] ?? "").digest != nil
+        labels?[Label.built.name] != nil || PinnedImage(labels?[Stack.imageLabel] ?? "").digest != nil
     }
 
     fileprivate mutating func setUpdatedImage(_ name: String) {
         taskTemplate.containerSpec?.image = name
-        labels?[ImageUpdateLabel.updatedTo] = name
+        labels?[Label.updatedImage.name] = name
     }
 }

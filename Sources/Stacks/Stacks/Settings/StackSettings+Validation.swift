@@ -40,7 +40,7 @@ extension StackSettings {
         }
         guard
             labels.keys.allSatisfy({
-                !$0.isEmpty && !$0.hasPrefix(bytes: "com.docker.") && !$0.hasPrefix(bytes: "martlet.")
+                !$0.isEmpty && !$0.hasPrefix(bytes: "com.docker.") && !$0.hasPrefix(bytes: Label.namespace)
             })
         else {
             throw Failure("the labels of a stack cannot begin with 'com.docker.' or 'martlet.'")

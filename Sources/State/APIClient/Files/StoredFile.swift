@@ -12,7 +12,7 @@ package enum EitherKind: FileObjectKind {
 
 extension FileObject {
     /// The name without what its version adds.
-    package var baseName: String { spec.labels?[FileVersionLabel.base] ?? spec.name }
+    package var baseName: String { spec.labels?[Label.versionOf.name] ?? spec.name }
 
     /// Whether the containers or the routes of a specification use the file.
     package func isUsed(as kind: FileKind, by spec: ServiceSpec?) -> Bool {
@@ -22,15 +22,9 @@ extension FileObject {
 
     /// 1 for the object that was made first.
     package var number: Int {
-        guard spec.labels?[FileVersionLabel.base] != nil else { return 1 }
-        return spec.labels?[FileVersionLabel.number].flatMap { Int($0) } ?? 1
+        guard spec.labels?[Label.versionOf.name] != nil else { return 1 }
+        return spec.labels?[Label.version.name].flatMap { Int($0) } ?? 1
     }
-}
-
-/// The labels by which `secret update` says whose next version an object is.
-package enum FileVersionLabel {
-    package static let base = "martlet.version-of"
-    package static let number = "martlet.version"
 }
 
 /// The secrets or the configs that there are.

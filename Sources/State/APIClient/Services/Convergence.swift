@@ -117,7 +117,7 @@ package struct Convergence: Equatable {
         }
         let failing = tasks.first {
             $0.status.state == .running && $0.routing?.acceptsErrors == true && $0.answersWithError
-                && service.spec.labels?["martlet.update.max-errors"] == nil
+                && service.spec.labels?[Label.maxErrors.name] == nil
         }
         errorWarning = failing?.status.containerStatus?.answer.map {
             "\(service.name ?? "") responds with status \($0). It runs, because the previous version responded with an error too"

@@ -32,7 +32,7 @@ extension Service {
             let mayRollBack = status.state == "paused" && previousSpec != nil
             // The rollback of the service alone would run the previous definition of a migration again.
             let mayEnd = spec.isJob || !spec.taskTemplate.wantsRestart(after: .complete)
-            let stack = mayEnd && spec.labels?[StackLabel.replicas] != nil ? spec.stack : nil
+            let stack = mayEnd && spec.labels?[Label.replicas.name] != nil ? spec.stack : nil
             let command = stack.map { "stack rollback \($0)" } ?? "service rollback \(name)"
             return Terminal.harmless("\(name): \(status.message ?? "paused"). ")
                 + "Correct the \(spec.stack == nil ? "settings" : "files and deploy again")"
@@ -55,8 +55,8 @@ extension Service {
             return nil
         }
         let name = name ?? id
-        if let schedule = spec.labels?["martlet.schedule"] { return "\(name) runs on the schedule: \(schedule)" }
-        guard spec.labels?["martlet.job.parameters"] != nil else { return nil }
+        if let schedule = spec.labels?[Label.schedule.name] { return "\(name) runs on the schedule: \(schedule)" }
+        guard spec.labels?[Label.jobParameters.name] != nil else { return nil }
         return "\(name) waits for 'clusterctl job run \(name)'"
     }
 }

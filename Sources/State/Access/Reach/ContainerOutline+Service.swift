@@ -22,7 +22,7 @@ extension ContainerOutline {
             default: return .path(mount.source ?? "")
             }
         }
-        if let plugin = spec.labels?[CSILabel.plugin] {
+        if let plugin = spec.labels?[Label.csiPlugin.name] {
             mounts.append(.path("the volumes of the CSI plugin \(plugin)"))
         }
         options = container.options

@@ -73,18 +73,3 @@ public struct NewerImages: ClusterObject {
         case reported = "Reported"
     }
 }
-
-/// The labels for automatic updates of a service's image.
-public enum ImageUpdateLabel {
-    /// `digest`, `patch` or `minor`.
-    public static let update = "martlet.image.update"
-    /// The minutes in which an update may begin, as a cron expression.
-    public static let window = "martlet.image.window"
-    public static let timeZone = "martlet.image.timezone"
-    /// `images`, or `data` if the data goes back too after a failure.
-    public static let rollback = "martlet.image.rollback"
-    /// Services of a stack with the same value and the same version are updated together.
-    public static let group = "martlet.image.group"
-    /// The image that an update has put in place of the one in the files. The managers write it.
-    public static let updatedTo = "martlet.stack.updated-image"
-}

@@ -47,21 +47,17 @@ public struct ArchiveStatus: Codable, Sendable, Equatable {
     }
 }
 
-extension BackupLabel {
-    /// On a service: the paths in its containers of the mounts that it archives itself, separated by commas. Backups leave them out.
-    public static let archived = "martlet.backup.archived"
-}
-
 extension ServiceSpec {
-    /// The paths in `BackupLabel.archived`, normalized.
+    /// The paths in `Label.backupArchived`, normalized.
     public var archivedPaths: [String] {
-        (labels?[BackupLabel.archived] ?? "").split(byte: ",").map { String($0).trimmed }.filter { !$0.isEmpty }.map {
-            $0.hasPrefix(bytes: "/") ? FolderPath.normalized($0) : $0
-        }
+        (labels?[Label.backupArchived.name] ?? "").split(byte: ",").map { String($0).trimmed }.filter { !$0.isEmpty }
+            .map {
+                $0.hasPrefix(bytes: "/") ? FolderPath.normalized($0) : $0
+            }
     }
 
     /// Whether the service archives the mount at this path itself. Without a report, nobody would notice that it has stopped.
     public func archives(mountAt target: String) -> Bool {
-        labels?[TaskChecks.reportLabel] != nil && archivedPaths.contains(FolderPath.normalized(target))
+        labels?[Label.report.name] != nil && archivedPaths.contains(FolderPath.normalized(target))
     }
 }

@@ -143,30 +143,20 @@ public struct BackupConfiguration: ClusterObject {
     }
 }
 
-/// Labels of services and volumes that decide on their backups.
+/// Checks the labels of volumes that decide on their backups.
 public enum BackupLabel {
-    /// `true` or `false`. That of a volume wins over those of its services.
-    public static let include = "martlet.backup"
-    /// On a service: the paths in its containers of the mounts that are not backed up, separated by commas.
-    public static let exclude = "martlet.backup.exclude"
-    /// `false` reads the files while the tasks run.
-    public static let pause = "martlet.backup.pause"
-    /// On a service: a shell command that runs in its container before the files are read.
-    public static let command = "martlet.backup.command"
-    /// On a service: how long that command may run.
-    public static let timeout = "martlet.backup.timeout"
-
-    /// On the cluster, `false`: nothing says that its data has no backups.
-    public static let reminder = "martlet.backup.reminder"
-
     /// The message for a label that a new volume must not get. Its labels cannot be corrected later.
     public static func mistake(inVolumeLabels labels: [String: String]) -> String? {
         for (key, value) in labels.sorted(by: { $0.key < $1.key })
-        where key.hasPrefix(bytes: "martlet.") && key.utf8.count < 40 {
-            if [command, exclude, load].contains(key) {
+        where key.hasPrefix(bytes: Label.namespace) && key.utf8.count < 40 {
+            if [Label.backupCommand, .backupExclude, .backupLoad].map(\.name).contains(key) {
                 return "the label \(key) belongs on a service, not on a volume"
             }
-            guard let meant = [include, pause].first(where: { Suggestion.distance(key, $0) <= 2 }) else { continue }
+            guard
+                let meant = [Label.backup.name, Label.backupPause.name].first(where: {
+                    Suggestion.distance(key, $0) <= 2
+                })
+            else { continue }
             if key != meant { return "the label \(key) of a volume is unknown. Did you mean \(meant)?" }
             if Bool(value) == nil { return "the label \(key) must be true or false, not '\(value.prefix(60))'" }
         }

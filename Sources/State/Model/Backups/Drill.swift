@@ -11,7 +11,7 @@ public struct Drill: ClusterObject {
         /// The services of the copy exist and are stopped, and the nodes fetch the files.
         case restoring(since: Timestamp)
         case starting(since: Timestamp)
-        /// The commands of `BackupLabel.check` run. Their last results are kept by the ID of the service.
+        /// The commands of `Label.backupCheck` run. Their last results are kept by the ID of the service.
         case checking(since: Timestamp, results: [String: Check])
         case removing(Outcome)
         case ended(Outcome)
@@ -142,9 +142,4 @@ extension NodeVolume {
 extension ServiceSpec {
     /// The ID of the drill whose temporary service it is; nil for the services of users.
     public var drillID: String? { DrillName.drillID(in: name) }
-}
-
-extension BackupLabel {
-    /// On a service: a shell command that must succeed in the container of its copy during a drill.
-    public static let check = "martlet.backup.check"
 }

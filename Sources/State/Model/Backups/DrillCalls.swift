@@ -83,7 +83,7 @@ public struct DrillSummary: Codable, Sendable, Equatable {
     }
 }
 
-/// The leader's request that a node run the command of `BackupLabel.check`.
+/// The leader's request that a node run the command of `Label.backupCheck`.
 public struct DrillCheckRequest: Codable, Sendable, Hashable {
     /// The node's answer.
     public struct Answer: Codable, Sendable, Equatable {

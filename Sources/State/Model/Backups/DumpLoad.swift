@@ -69,12 +69,7 @@ public struct DumpLoad: Codable, Sendable, Equatable {
     }
 }
 
-extension BackupLabel {
-    /// On a service: a shell command that loads the dump of `BackupLabel.command` in the first container after a restore.
-    public static let load = "martlet.backup.load"
-}
-
 extension ServiceSpec {
-    /// The command of `BackupLabel.load`; nil if it has none.
-    public var loadCommand: String? { labels?[BackupLabel.load].flatMap { $0.isEmpty ? nil : $0 } }
+    /// The command of `Label.backupLoad`; nil if it has none.
+    public var loadCommand: String? { labels?[Label.backupLoad.name].flatMap { $0.isEmpty ? nil : $0 } }
 }

@@ -3,7 +3,7 @@ import Platform
 /// The names and paths by which users know the backup of a volume.
 extension VolumeBackup {
     /// The path in the container of an anonymous volume.
-    private var anonymousPath: String? { volume.owner == nil ? nil : volume.labels?["martlet.volume.target"] }
+    private var anonymousPath: String? { volume.owner == nil ? nil : volume.labels?[Label.volumeTarget.name] }
 
     /// The name of its volume, or `SLOT:PATH` for an anonymous one, such as `shop_db.1:/var/lib/mysql`.
     public var displayName: String { anonymousPath.map { "\(volume.owner ?? ""):\($0)" } ?? volume.shortName }

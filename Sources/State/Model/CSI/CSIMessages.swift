@@ -50,15 +50,6 @@ public struct ControllerCall: Codable, Sendable, Equatable {
     public init(_ action: Action, _ order: CSIOrder) { (self.action, self.order) = (action, order) }
 }
 
-/// The labels that make a service a CSI plugin.
-public enum CSILabel {
-    /// Its name, which volumes give as their driver.
-    public static let plugin = "martlet.csi.plugin"
-    /// `node` or `controller` for a service that runs only that part.
-    public static let type = "martlet.csi.type"
-    public static let types = ["node", "controller", "monolith"]
-}
-
 extension ContainerSpec {
     /// Whether a plugin in this container can mount file systems. Only an administrator can give it that right.
     public var mayMount: Bool {

@@ -2,12 +2,10 @@ import Platform
 
 /// The labels that give a service's tasks the Consul HTTP API, and the variables that these tasks get.
 public enum DiscoveryLabel {
-    /// On a service: `true` or `false`.
-    public static let enable = "martlet.discovery"
     /// The labels that grant more than the default. Each lists names, separated by commas. A final `*` stands for any text.
     public static let grants: [(label: String, access: AccessPolicy.Access, part: AccessPolicy.Part?)] = [
-        ("martlet.discovery.keys.read", .read, nil), ("martlet.discovery.keys.write", .write, nil),
-        ("martlet.discovery.services.read", .read, .service), ("martlet.discovery.services.write", .write, .service),
+        (Label.readKeys.name, .read, nil), (Label.writeKeys.name, .write, nil),
+        (Label.readServices.name, .read, .service), (Label.writeServices.name, .write, .service),
     ]
 
     /// The port on 127.0.0.1 in the sandbox. It is Consul's, so that clients which ignore the variables find it too.
@@ -17,8 +15,10 @@ public enum DiscoveryLabel {
     /// Its value is `KeyOwner.prefix`.
     public static let prefixVariable = "MARTLET_KEY_PREFIX"
 
-    /// Whether a label is `enable`, or begins with it and a dot.
-    public static func isOne(_ key: String) -> Bool { key == enable || key.hasPrefix(bytes: enable + ".") }
+    /// Whether a label is `Label.discovery`, or begins with it and a dot.
+    public static func isOne(_ key: String) -> Bool {
+        key == Label.discovery.name || key.hasPrefix(bytes: "\(Label.discovery).")
+    }
 
     /// The rules that these labels add to the default. A key that ends with a slash is a prefix too.
     public static func rules(in labels: [String: String]?) -> [AccessPolicy.Rule] {
@@ -38,7 +38,7 @@ public enum DiscoveryLabel {
 
 extension ServiceSpec {
     /// Whether its tasks get the Consul HTTP API.
-    public var usesDiscovery: Bool { labels?[DiscoveryLabel.enable] == "true" }
+    public var usesDiscovery: Bool { labels?[Label.discovery.name] == "true" }
 
     /// The owner of its tasks' keys, whether or not it `usesDiscovery`.
     public var keyOwner: KeyOwner? { KeyOwner(stack: stack, service: name ?? "") }
@@ -61,5 +61,5 @@ extension ServiceSpec {
 
 extension TaskSpec {
     /// Whether the task gets the Consul HTTP API. This is for the spec of a task, not for a service's template.
-    public var usesDiscovery: Bool { containerSpec?.labels?[DiscoveryLabel.enable] == "true" }
+    public var usesDiscovery: Bool { containerSpec?.labels?[Label.discovery.name] == "true" }
 }

@@ -2,14 +2,18 @@ import Platform
 
 /// How much of the key-value store a task's stack may use. The labels of the task's service set the limits.
 public struct DiscoveryLimits: Codable, Sendable, Hashable {
-    /// One limit. The raw value is its label.
-    public enum Kind: String, CaseIterable, Sendable {
-        case keys = "martlet.discovery.max-keys"
-        /// Bytes of all keys and values.
-        case size = "martlet.discovery.max-size"
-        case sessions = "martlet.discovery.max-sessions"
-        /// Requests per second on each node.
-        case requests = "martlet.discovery.max-requests"
+    /// One limit.
+    public enum Kind: CaseIterable, Sendable {
+        case keys, size, sessions, requests
+
+        package var label: Label {
+            switch self {
+            case .keys: .maxKeys
+            case .size: .maxKeyBytes
+            case .sessions: .maxSessions
+            case .requests: .maxRequests
+            }
+        }
 
         /// The limit without a label. Only an administrator can exceed it.
         public var standard: Int {
@@ -32,7 +36,7 @@ public struct DiscoveryLimits: Codable, Sendable, Hashable {
 
     /// An invalid label counts as absent. The managers refuse it when a service is written.
     public init(labels: [String: String]?) {
-        values = Kind.allCases.map { kind in labels?[kind.rawValue].flatMap(kind.parse) ?? kind.standard }
+        values = Kind.allCases.map { kind in labels?[kind.label.name].flatMap(kind.parse) ?? kind.standard }
     }
 
     public subscript(kind: Kind) -> Int { Kind.allCases.firstIndex(of: kind).map { values[$0] } ?? kind.standard }
@@ -41,19 +45,14 @@ public struct DiscoveryLimits: Codable, Sendable, Hashable {
 extension TaskCaller {
     /// The end of an error message: how to raise a limit that this task has reached.
     public func advice(toRaise kind: DiscoveryLimits.Kind) -> String {
-        "An administrator can raise the limit with the label \(kind.rawValue)=\(limits[kind] * 2) on the service \(serviceName)"
+        "An administrator can raise the limit with the label \(kind.label)=\(limits[kind] * 2) on the service \(serviceName)"
     }
 }
 
-extension BackupLabel {
-    /// On a service: prefixes of keys, relative to that of its stack and separated by commas, that no restore or copy takes.
-    public static let excludeKeys = "martlet.backup.exclude-keys"
-}
-
 extension ServiceSpec {
-    /// The prefixes in `BackupLabel.excludeKeys`. `*` is the empty prefix, which excludes all keys.
+    /// The prefixes in `Label.excludeKeys`. `*` is the empty prefix, which excludes all keys.
     public var excludedKeys: [String] {
-        (labels?[BackupLabel.excludeKeys] ?? "").split(byte: ",").flatMap(\.words).map { word in
+        (labels?[Label.excludeKeys.name] ?? "").split(byte: ",").flatMap(\.words).map { word in
             String(decoding: word.utf8.last == UInt8(ascii: "*") ? word.utf8.dropLast() : word.utf8, as: UTF8.self)
         }
     }

@@ -2,8 +2,6 @@ import Platform
 
 /// The signed token by which a task proves who it is to other systems (docs/design/task-identity.md).
 public enum TaskIdentity {
-    /// The label of a service whose tasks get tokens. Its value is their audience.
-    public static let label = "martlet.identity"
     /// The path of the token in a container.
     public static let path = "/run/identity/token"
     /// The environment variable that has `path`.
@@ -27,14 +25,14 @@ public enum TaskIdentity {
 extension TaskSpec {
     /// The audience of the task's identity token; nil if it gets none.
     public var identityAudience: String? {
-        guard attachment == nil, let audience = containerSpec?.labels?[TaskIdentity.label] else { return nil }
+        guard attachment == nil, let audience = containerSpec?.labels?[Label.identity.name] else { return nil }
         return TaskIdentity.isAudience(audience) ? audience : nil
     }
 
     /// Copies the label from those of the service, so that a change of it replaces the tasks.
     package mutating func adoptIdentity(from serviceLabels: [String: String]?) {
-        guard let audience = serviceLabels?[TaskIdentity.label] else { return }
+        guard let audience = serviceLabels?[Label.identity.name] else { return }
         let labels = containerSpec?.labels ?? [:]
-        containerSpec?.labels = labels.merging([TaskIdentity.label: audience]) { $1 }
+        containerSpec?.labels = labels.merging([Label.identity.name: audience]) { $1 }
     }
 }

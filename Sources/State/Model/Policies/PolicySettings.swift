@@ -23,7 +23,7 @@ public struct PolicySettings: Codable, Sendable, Equatable {
 extension ServiceSpec {
     /// Whether a label of a network policy begins so.
     public static func isPolicyLabel(_ key: String) -> Bool {
-        key.hasPrefix(bytes: "martlet.allow") || key.hasPrefix(bytes: "martlet.deny")
+        ["allow", "deny"].contains { key.hasPrefix(bytes: Label.namespace + $0) }
     }
 
     public var hasPolicyLabels: Bool { labels?.keys.contains(where: Self.isPolicyLabel) ?? false }

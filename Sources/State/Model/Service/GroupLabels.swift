@@ -4,15 +4,6 @@ public struct GroupLabels: Sendable, Equatable {
     /// When a member's task runs.
     public enum Role: Sendable { case beside, before }
 
-    /// Names the main service beside whose tasks the service runs.
-    public static let besideLabel = "martlet.group"
-    /// Names the main service before whose tasks the service runs, until it completes.
-    public static let beforeLabel = "martlet.init"
-    /// Of several that run before the same service the lowest is first.
-    public static let orderLabel = "martlet.init.order"
-    /// `true`: once for each version of the main service, not before each of its tasks.
-    public static let onceLabel = "martlet.init.once"
-
     public var role: Role
     /// The main service as its user names it: without the name of the stack, within one.
     public var service: String
@@ -22,19 +13,19 @@ public struct GroupLabels: Sendable, Equatable {
     /// Nil if the labels say nothing of another service.
     public init?(_ labels: [String: String]?) {
         guard let labels else { return nil }
-        if let name = labels[GroupLabels.besideLabel] {
+        if let name = labels[Label.group.name] {
             (role, service) = (.beside, name)
-        } else if let name = labels[GroupLabels.beforeLabel] {
+        } else if let name = labels[Label.initOf.name] {
             (role, service) = (.before, name)
-            order = labels[GroupLabels.orderLabel].flatMap { Int($0) } ?? 0
-            isOnce = labels[GroupLabels.onceLabel] == "true"
+            order = labels[Label.initOrder.name].flatMap { Int($0) } ?? 0
+            isOnce = labels[Label.initOnce.name] == "true"
         } else {
             return nil
         }
     }
 
     /// The label that says so.
-    public var label: String { role == .beside ? GroupLabels.besideLabel : GroupLabels.beforeLabel }
+    public var label: String { role == .beside ? Label.group.name : Label.initOf.name }
 
     /// Names that the main service may have, the first one that exists wins.
     ///

@@ -7,11 +7,6 @@ public struct PinnedImage: Sendable, Hashable, CustomStringConvertible {
     /// In a call to the leader: the image of the service as the manager that was asked knows it, a whole name with or without a digest.
     public static let field = "X-Martlet-Service-Image"
 
-    /// A label of the services of a stack whose image the stack builds.
-    public static let builtLabel = "martlet.stack.built"
-    /// A label of the services whose image a staging stack has built, also after its promotion. It describes the build's variables.
-    public static let stagingBuildLabel = "martlet.stack.staging-build"
-
     public var name: String
     /// `sha256:...`; nil if only the name is known.
     public var digest: String?

@@ -4,11 +4,7 @@ public import Platform
 ///
 /// Docker's type of a published port has no address, and its clients drop fields that they do not know.
 public struct PortAddresses: Sendable, Equatable {
-    /// The ports on 127.0.0.1: `5432,9000/udp`.
-    public static let localLabel = "martlet.ports.local"
-    /// The ports on other IPv4 addresses or ranges: `10.0.0.5:5432,100.64.0.0/10:9000/udp`.
-    public static let label = "martlet.ports.addresses"
-    /// Stands for the ports of `localLabel`.
+    /// Stands for the ports of `Label.localPorts`.
     public static let loopback = IPv4Prefix(address: .loopback, length: 32)
     private static let entryLimit = 256
 
@@ -22,13 +18,13 @@ public struct PortAddresses: Sendable, Equatable {
     public private(set) var mistake: String?
 
     public init(of spec: ServiceSpec) {
-        if let text = spec.labels?[Self.localLabel], !read(text, on: Self.loopback) {
+        if let text = spec.labels?[Label.localPorts.name], !read(text, on: Self.loopback) {
             mistake =
-                "the label \(Self.localLabel) must name published ports, such as 5432,9000/udp, not '\(text.prefix(60))'"
+                "the label \(Label.localPorts) must name published ports, such as 5432,9000/udp, not '\(text.prefix(60))'"
         }
-        if let text = spec.labels?[Self.label], !read(text, on: nil) {
+        if let text = spec.labels?[Label.portAddresses.name], !read(text, on: nil) {
             mistake =
-                "the label \(Self.label) must name IPv4 addresses or ranges with published ports, such as "
+                "the label \(Label.portAddresses) must name IPv4 addresses or ranges with published ports, such as "
                 + "10.0.0.5:5432,100.64.0.0/10:9000/udp, not '\(text.prefix(60))'"
         }
     }
@@ -41,7 +37,7 @@ public struct PortAddresses: Sendable, Equatable {
             return nil
         }
         return
-            "the label \(Self.label) names the port \(port), which the service does not publish. Name the published port, not "
+            "the label \(Label.portAddresses) names the port \(port), which the service does not publish. Name the published port, not "
             + "that of the container"
     }
 
@@ -58,7 +54,7 @@ public struct PortAddresses: Sendable, Equatable {
 
     /// Adds a port on one address to the labels of a service.
     public static func add(_ port: PortConfig, on address: IPv4Address, to labels: inout [String: String]?) {
-        let name = address == .loopback ? localLabel : label
+        let name = address == .loopback ? Label.localPorts.name : Label.portAddresses.name
         let entry =
             (address == .loopback ? "" : "\(address):")
             + "\(port.publishedPort ?? 0)/\((port.transport ?? .tcp).rawValue)"

@@ -9,8 +9,6 @@ public struct ScaleMetric: Sendable, Hashable {
     }
 
     private static let textBytes = 1024
-    /// The label of services that has it.
-    public static let label = "martlet.scale.metric"
 
     public let port: UInt16
     /// With its query.

@@ -3,14 +3,14 @@ import Platform
 /// Finds a service whose tasks are database servers with data of their own. Clients of its name reach any of them, so each server gets a
 /// part of the rows.
 package enum SeparateDatabases {
-    /// On a service, `true`: its servers replicate their data, or are meant to differ.
-    package static let label = "martlet.data.replicated"
     /// Without a volume, these are caches.
     private static let caches: Set = ["redis", "valkey"]
 
     /// Whether each task of the service is a database server with its own files, and no label says that this is intended.
     package static func areIn(_ spec: ServiceSpec) -> Bool {
-        guard spec.labels?[label] != "true", !spec.isJob, !spec.isOneTimeCommand else { return false }
+        guard spec.labels?[Label.replicatedData.name] != "true", !spec.isJob, !spec.isOneTimeCommand else {
+            return false
+        }
         let program = ServiceProgram(spec)
         let mounts = (spec.taskTemplate.containerSpec?.mounts ?? []).filter {
             $0.type != .tmpfs && $0.readOnly != true && program.keepsDatabase(at: $0.target)
@@ -37,7 +37,7 @@ package enum SeparateDatabases {
         let servers = count == .max ? "runs on each node that fits, so it can get several" : "gets up to \(count)"
         return
             "\(spec.name ?? "") \(servers) database servers under one name. They do not share data: a new one starts "
-            + "empty, and clients reach any of them. Keep one replica, or set the label \(label)=true if the servers replicate"
+            + "empty, and clients reach any of them. Keep one replica, or set the label \(Label.replicatedData)=true if the servers replicate"
     }
 
     /// A global service has no limit unless a constraint names its node: a node that joins gets a server, and no command could ask.
@@ -48,7 +48,7 @@ package enum SeparateDatabases {
             }
             return isPinned ? 1 : .max
         }
-        let most = spec.labels?[ServiceSpec.scalePrefix + "max"].flatMap { UInt64($0) }
+        let most = spec.labels?[Label.scalePrefix + "max"].flatMap { UInt64($0) }
         return most ?? spec.mode?.replicated?.replicas ?? 1
     }
 

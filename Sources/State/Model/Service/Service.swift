@@ -47,7 +47,7 @@ public struct Service: SpecifiedObject {
     public var redirectsHTTP: Bool?
     /// The architectures that its images run on, by digest. Only a cluster with several architectures records them. An extra field.
     public var imageArchitectures: [String: [String]]?
-    /// Set on all services of a stack that has the label `ServiceSleep.label`. An extra field.
+    /// Set on all services of a stack that has the label `Label.sleep`. An extra field.
     public var sleep: ServiceSleep?
     /// True if a rollback has restored the definition of this one-time service. It gets no task until the settings of its tasks change.
     /// An extra field.

@@ -37,7 +37,7 @@ package struct ServiceProgram: Equatable {
         self.init(
             image: container?.image ?? "", words: (container?.command ?? []) + (container?.args ?? []),
             environment: container?.env ?? [])
-        if spec.labels?[PinnedImage.builtLabel] != nil, image.cut(bytes: spec.stack ?? "").after != nil {
+        if spec.labels?[Label.built.name] != nil, image.cut(bytes: spec.stack ?? "").after != nil {
             image = spec.nameInStack
         }
     }

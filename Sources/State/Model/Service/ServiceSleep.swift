@@ -15,8 +15,6 @@ public struct ServiceSleep: Codable, Sendable, Equatable {
         case starting
     }
 
-    /// The label with the time without requests after which the stack of a service falls asleep, or with `off`.
-    public static let label = "martlet.sleep"
     public static let off = "off"
     /// The times that the label may have, for messages.
     public static let timeRange = "a time from 1s to 720h, such as 15m"

@@ -13,8 +13,8 @@ extension ServiceSpec {
 
     /// Whether a label of the container counts for its service.
     public static func isAdoptedLabel(_ key: String) -> Bool {
-        isConfiningLabel(key) || key == ServiceSleep.label || DiscoveryLabel.isOne(key) || TaskChecks.isLabel(key)
-            || key == TaskIdentity.label
+        isConfiningLabel(key) || key == Label.sleep.name || DiscoveryLabel.isOne(key) || TaskChecks.isLabel(key)
+            || key == Label.identity.name
     }
 
     /// Moves those labels from the container to the service, whose own values win.

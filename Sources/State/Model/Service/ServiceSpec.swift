@@ -56,6 +56,9 @@ public struct ServiceSpec: Codable, Sendable, Equatable {
 
 /// Exactly one field is set.
 public struct ServiceMode: Codable, Sendable, Equatable {
+    /// The most replicas or completions of a service.
+    package static let replicaLimit: UInt64 = 100_000
+
     public var replicated: Replicated?
     public var global: Empty?
     public var replicatedJob: ReplicatedJob?

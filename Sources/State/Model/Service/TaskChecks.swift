@@ -35,10 +35,6 @@ public struct TaskChecks: Codable, Sendable, Equatable {
         }
     }
 
-    public static let reportLabel = "martlet.report"
-    public static let readinessLabel = "martlet.ready"
-    public static let leaderLabel = "martlet.leader"
-    public static let handoverLabel = "martlet.leader.handover"
     /// The allowed times in nanoseconds, from 100 ms to an hour.
     private static let times: ClosedRange<Int64> = 100_000_000...3_600_000_000_000
     private static let retries = 1...1_000
@@ -50,21 +46,23 @@ public struct TaskChecks: Codable, Sendable, Equatable {
 
     /// Whether a label is one of the two checks, the report command, or an option of them.
     public static func isLabel(_ key: String) -> Bool {
-        [readinessLabel, leaderLabel, reportLabel].contains { key == $0 || key.hasPrefix(bytes: $0 + ".") }
+        [Label.ready.name, Label.leader.name, Label.report.name].contains {
+            key == $0 || key.hasPrefix(bytes: $0 + ".")
+        }
     }
 
     /// Reads the labels of a service. Nil if they ask for no check.
     public init?(labels: [String: String]?) throws(Mistake) {
         guard let labels, labels.keys.contains(where: Self.isLabel) else { return nil }
         var unread = labels.filter { Self.isLabel($0.key) }
-        readiness = try Self.takeCheck(Self.readinessLabel, from: &unread)
-        leader = try Self.takeCheck(Self.leaderLabel, from: &unread)
-        if leader != nil, let text = unread.removeValue(forKey: Self.handoverLabel) {
+        readiness = try Self.takeCheck(Label.ready.name, from: &unread)
+        leader = try Self.takeCheck(Label.leader.name, from: &unread)
+        if leader != nil, let text = unread.removeValue(forKey: Label.handover.name) {
             guard let command = TaskCheck.Probe.arguments(of: text) else {
-                throw Self.mistake(Self.handoverLabel, text, "a command")
+                throw Self.mistake(Label.handover.name, text, "a command")
             }
             var given = Handover(command: command)
-            if let time = try Self.takeTime(Self.handoverLabel + ".timeout", from: &unread) { given.timeout = time }
+            if let time = try Self.takeTime(Label.handover.name + ".timeout", from: &unread) { given.timeout = time }
             handover = given
         }
         report = try Self.takeReport(from: &unread)
@@ -95,11 +93,13 @@ public struct TaskChecks: Codable, Sendable, Equatable {
     }
 
     private static func takeReport(from labels: inout [String: String]) throws(Mistake) -> Report? {
-        guard let text = labels.removeValue(forKey: reportLabel) else { return nil }
-        guard let command = TaskCheck.Probe.arguments(of: text) else { throw mistake(reportLabel, text, "a command") }
+        guard let text = labels.removeValue(forKey: Label.report.name) else { return nil }
+        guard let command = TaskCheck.Probe.arguments(of: text) else {
+            throw mistake(Label.report.name, text, "a command")
+        }
         var report = Report(command: command)
-        if let time = try takeTime(reportLabel + ".interval", from: &labels) { report.interval = time }
-        if let time = try takeTime(reportLabel + ".timeout", from: &labels) { report.timeout = time }
+        if let time = try takeTime(Label.report.name + ".interval", from: &labels) { report.interval = time }
+        if let time = try takeTime(Label.report.name + ".timeout", from: &labels) { report.timeout = time }
         return report
     }
 
@@ -125,7 +125,7 @@ public struct TaskChecks: Codable, Sendable, Equatable {
 
 extension ServiceSpec {
     /// Whether its name leads to one leader.
-    public var hasLeaderCheck: Bool { labels?[TaskChecks.leaderLabel] != nil }
+    public var hasLeaderCheck: Bool { labels?[Label.leader.name] != nil }
 
     /// Whether it or its container has a label of a readiness check, a leader check or a report.
     public var hasCheckLabels: Bool {

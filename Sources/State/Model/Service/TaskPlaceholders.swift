@@ -111,7 +111,7 @@ extension ContainerSpec {
         if !placeholders.resourceVariables.isEmpty { result.env = (env ?? []) + placeholders.resourceVariables }
         for index in (env ?? []).indices { result.env?[index] = placeholders.expand(variable: env?[index] ?? "") }
         // Plugins take the node's name as a flag, and many of their images have no shell.
-        if placeholders.labels[CSILabel.plugin] != nil {
+        if placeholders.labels[Label.csiPlugin.name] != nil {
             result.command = command?.map(placeholders.expand(variable:))
             result.args = args?.map(placeholders.expand(variable:))
         }

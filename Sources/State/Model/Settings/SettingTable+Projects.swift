@@ -44,7 +44,7 @@ extension SettingTable {
         """: .init(.namesObject, preview: .adapt),
         "services.ports services.scale services.deploy.mode services.deploy.replicas": .init(.claims, preview: .adapt),
         "services.deploy.resources": .init(.reachesNode, .claims),
-        // See `labels`.
+        // See `Label`.
         """
         services.labels services.deploy.labels
         """: .init(.runsCommand, .reachesNode, .namesObject, .claims, preview: .adapt),

@@ -1,72 +1,5 @@
-import Platform
-
-/// The settings of services. Compose files and commands are converted to these before the managers check them.
+/// The settings of services. Compose files and commands are converted to these before the managers check them. See `Label` for labels.
 extension SettingTable {
-    /// The labels of services and of their containers that Martlet reads. All others are harmless.
-    package static let labels = SettingTable([
-        """
-        martlet.schedule martlet.schedule.timezone martlet.schedule.overlap martlet.schedule.deadline
-        martlet.update.canary martlet.update.strategy martlet.update.keep martlet.update.max-errors
-        martlet.update.share-volumes martlet.init.order martlet.init.once martlet.placement.lost-node
-        martlet.backup martlet.backup.exclude martlet.backup.pause martlet.stopped martlet.allow.mode
-        martlet.job.timeout martlet.update.check martlet.traefik.redirect martlet.placement.rebalance
-        martlet.image.window martlet.image.timezone martlet.alert.* martlet.sleep martlet.data.replicated
-        martlet.ports.spread
-        """: .harmless,
-        "martlet.backup.command martlet.backup.check martlet.backup.load": .init(.runsCommand),
-        // The commands of `clusterctl app` run these, or deploy what they say.
-        "martlet.action.*": .init(.runsCommand, preview: .drop),
-        // It names the variables that a run may be given.
-        "martlet.job.parameters": .init(.runsCommand),
-        // The node runs these checks, the handover and the report command in the containers.
-        "martlet.ready martlet.ready.* martlet.leader martlet.leader.*": .init(.runsCommand),
-        "martlet.report martlet.report.*": .init(.runsCommand),
-        // It gives the containers a credential. The tokens of a preview have another subject.
-        "martlet.identity": .init(.runsCommand),
-        // The node requests this page from the containers.
-        "martlet.scale.metric": .init(.runsCommand, preview: .drop),
-        // Prometheus requests this page from the containers.
-        "martlet.metrics.port martlet.metrics.path": .init(.runsCommand, preview: .drop),
-        "martlet.backup.timeout": .init(.claims, preview: .drop),
-        "martlet.backup.exclude-keys": .harmless,
-        // A preview would write to the archive of the original.
-        "martlet.backup.archived": .init(.claims, preview: .refuse),
-        """
-        martlet.discovery.max-keys martlet.discovery.max-size martlet.discovery.max-sessions
-        martlet.discovery.max-requests
-        """: .init(.claims, preview: .drop),
-        "martlet.image.update martlet.image.rollback martlet.image.group": .init(.runsCommand, preview: .drop),
-        """
-        martlet.priority martlet.ports.local martlet.ports.addresses
-        martlet.scale.min martlet.scale.max martlet.scale.cpu
-        martlet.scale.memory martlet.scale.metric.target martlet.scale.requests martlet.scale.schedule
-        martlet.scale.schedule.timezone martlet.scale.cooldown
-        """: .init(.claims, preview: .drop),
-        // A preview has its own prefix, and gets none of the grants.
-        "martlet.discovery": .init(.runsCommand),
-        """
-        martlet.discovery.keys.read martlet.discovery.keys.write
-        martlet.discovery.services.read martlet.discovery.services.write
-        """: .init(.runsCommand, .namesObject, preview: .drop),
-        "martlet.userns martlet.runtime": .init(.reachesNode),
-        "martlet.csi.plugin martlet.csi.type": .init(.reachesNode, .claims, preview: .refuse),
-        """
-        martlet.group martlet.init martlet.placement.with martlet.placement.apart
-        """: .init(.namesObject, preview: .adapt),
-        // A preview has its own networks, so these give it no access to others.
-        "martlet.allow.from martlet.allow.to martlet.deny.stack": .init(.namesObject),
-        "martlet.command martlet.command.service": .init(.namesObject, preview: .drop),
-        // See `routeOptions`.
-        "martlet.route martlet.route.* martlet.routes.*": .init(.claims, preview: .adapt),
-        // See `traefikSettings`. The others choose names in the catalog.
-        "traefik.* martlet.traefik.entrypoint.* SERVICE_*": .init(.claims, preview: .drop),
-        // `stack deploy` writes the rest itself.
-        "com.docker.stack.namespace": .init(.namesObject, .claims),
-        "com.docker.stack.image martlet.pre-start martlet.stack.*": .harmless,
-        "martlet.stack.container-name": .init(preview: .drop),
-        "martlet.stack.volume-group martlet.stack.volume-constraints": .init(.namesObject, preview: .drop),
-    ])
-
     /// The members of a service, by `memberNames`. Those of a type that is not listed have the rights of the member that holds it.
     package static let members = SettingTable([
         """
@@ -148,9 +81,4 @@ extension SettingTable {
         middleware.replacepath middleware.addprefix middleware.stripprefixregex
         """: .init(preview: .drop),
     ])
-
-    /// Whether Martlet, or a program that it replaces, may read a label of this name.
-    package static func isReserved(label: String) -> Bool {
-        label.hasPrefix(bytes: "martlet.") || labels[label] != nil
-    }
 }

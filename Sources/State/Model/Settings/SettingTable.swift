@@ -22,11 +22,6 @@ package struct SettingTable: Sendable {
     /// The names without `*`, sorted.
     package var names: [String] { rows.keys.sorted() }
 
-    /// The settings that have a power.
-    package func filter(_ settings: [String: String]?, by power: SettingRights.Power) -> [String: String] {
-        (settings ?? [:]).filter { self[$0.key]?.powers.contains(power) == true }
-    }
-
     /// The names in `members` of the stored properties of a value, such as `ContainerSpec.user`.
     ///
     /// - Parameter onlySet: whether those that are nil are left out.

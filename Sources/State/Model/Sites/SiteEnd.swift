@@ -36,13 +36,10 @@ public struct SiteEnd: Codable, Sendable, Equatable {
 }
 
 extension Node {
-    /// The label by which users divide one network into several sites.
-    public static let siteLabel = "martlet.site"
-
     /// The node's site; nil for the first one. Nodes of one site reach each other without a tunnel.
     public var site: String? {
         guard let end = description.siteEnd else { return nil }
-        let parts = [end.network, spec.labels?[Self.siteLabel]].compactMap(\.self).filter { !$0.isEmpty }
+        let parts = [end.network, spec.labels?[Label.site.name]].compactMap(\.self).filter { !$0.isEmpty }
         return parts.isEmpty ? nil : parts.joined(separator: "/")
     }
 }

@@ -1,14 +1,9 @@
 import Platform
 
-extension StackLabel {
-    /// Lists the variables that a service has from `clusterctl app connect`, as `PROVIDER:VARIABLE` with commas between them.
-    public static let connections = "martlet.stack.connections"
-}
-
 extension ServiceSpec {
-    /// The entries of `StackLabel.connections`.
+    /// The entries of `Label.connections`.
     public var connectedVariables: [(provider: String, variable: String)] {
-        (labels?[StackLabel.connections] ?? "").split(byte: ",").map { entry in
+        (labels?[Label.connections.name] ?? "").split(byte: ",").map { entry in
             let (provider, variable) = entry.cut(byte: ":")
             return (String(provider), String(variable ?? ""))
         }

@@ -81,7 +81,7 @@ public struct StackSettings: ClusterObject {
         public var allow: String?
         /// The option `auth` of all their routes: the name of a secret.
         public var auth: String?
-        /// The label `ServiceSleep.label` of all their services.
+        /// The label `Label.sleep` of all their services.
         public var sleep: String?
 
         public init() {}

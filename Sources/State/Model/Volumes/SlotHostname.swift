@@ -50,5 +50,5 @@ extension ClusterTask {
 
     /// The name of its slot's `SlotHostname`, which stands for its container in the Engine API. The copy in a drill has the host name of
     /// the original, and must not be taken for it.
-    public var containerAlias: String? { labels?[StackLabel.copyOf] == nil ? data?.hostname : nil }
+    public var containerAlias: String? { labels?[Label.copyOf.name] == nil ? data?.hostname : nil }
 }

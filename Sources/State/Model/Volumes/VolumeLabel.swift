@@ -1,83 +1,58 @@
 import Platform
 
-/// Labels that decide how tasks stay with their volumes.
+/// The labels that volumes get from services, and that nodes report.
+/// Rules for the labels of volumes.
 public enum VolumeLabel {
-    /// On a service, `true`: an update may run two tasks of a slot on its volumes at the same time.
-    public static let allowsOverlap = "martlet.update.share-volumes"
-    /// On a service of a stack: the volumes and folders that must be on one node with its own, separated by commas. `stack deploy` sets it.
-    public static let group = "martlet.stack.volume-group"
-    /// On the same services: the constraints of all of them, which choose that node, one on each line.
-    public static let groupConstraints = "martlet.stack.volume-constraints"
-    /// On a drained node, `true`: tasks that are bound to its volumes stop as well. It is removed when the drain ends.
-    public static let stopsAll = "martlet.drain.stop-all"
-}
+    /// The value of `Label.outdated` for a volume that was filled from another version of the project, and is not updated.
+    package static let wholeSeed = "."
 
-/// The label by which services, networks and volumes belong to a stack.
-public enum StackLabel {
-    public static let name = "com.docker.stack.namespace"
-    /// On a service: its image as the Compose file names it.
-    public static let image = "com.docker.stack.image"
-    /// On a replicated service: the number of replicas in its file. `docker stack deploy` does not set it.
-    public static let replicas = "martlet.stack.replicas"
-    /// On a service with a `container_name`: set if another one names it under `links`.
-    public static let linked = "martlet.stack.linked"
-    /// On a service: its `container_name`.
-    public static let containerName = "martlet.stack.container-name"
-    /// On a service that a drill has made: the name of the service that it is a copy of.
-    public static let copyOf = "martlet.stack.copy-of"
-}
+    /// Bytes of the labels of one volume in a report, which has up to `VolumeReport.limit` volumes.
+    private static let reportedBytes = 1_024
 
-extension Node {
-    /// Whether tasks run here that are bound to its volumes. They do on a paused or drained node, because they have no other place.
-    public var keepsBoundTasks: Bool {
-        isShuttingDown != true && !(spec.availability == .drain && spec.labels?[VolumeLabel.stopsAll] == "true")
+    /// Whether only the node may set the label. Such labels decide which task gets an anonymous volume.
+    public static func isReserved(_ key: String) -> Bool {
+        key.hasPrefix(bytes: Label.volumeNotes.prefix) || key.hasPrefix(bytes: "com.docker.volume.")
     }
-}
 
-extension ServiceSpec {
-    /// The name of its stack; nil outside of stacks.
-    public var stack: String? { labels?[StackLabel.name] }
-
-    /// Whether it has exactly one slot: one replica, or a job of one task.
-    public var hasOneSlot: Bool {
-        if let job = mode?.replicatedJob { return (job.totalCompletions ?? job.maxConcurrent ?? 1) == 1 }
-        return mode?.global == nil && mode?.globalJob == nil && (mode?.replicated?.replicas ?? 1) == 1
+    /// The shortest labels that fit into a report, without reserved ones.
+    ///
+    /// - Parameter required: labels that are added in any case, and replace others of the same key.
+    public static func reported(_ labels: [String: String], with required: [String: String] = [:]) -> [String: String] {
+        let size = { (label: (key: String, value: String)) in #""\#(label.key)":"\#(label.value)","#.utf8.count }
+        var result = required
+        if let value = labels[Label.outdated.name], value.utf8.count <= reportedBytes / 2 {
+            result[Label.outdated.name] = value
+        }
+        var room = reportedBytes - result.map(size).reduce(0, +)
+        for label in labels.sorted(by: { (size($0), $0.key) < (size($1), $1.key) }) where result[label.key] == nil {
+            // A control character takes six bytes in JSON.
+            guard size(label) <= room, !isReserved(label.key),
+                !(label.key + label.value).utf8.contains(where: { $0 < 0x20 })
+            else { continue }
+            result[label.key] = label.value
+            room -= size(label)
+        }
+        return result
     }
 }
 
 extension ClusterTask {
-    /// The name under which its slot is bound to volumes: `db.1`, or `agent.0` for a global service.
-    public var slotName: String { "\(serviceName.lowercased()).\(slot ?? 0)" }
-
-    /// Whether its anonymous volumes pass to the next task of its slot, as they do with Docker Compose. Each run of a job or
-    /// of a one-time command gets new ones, which are removed with its container.
-    public var passesAnonymousVolumes: Bool {
-        jobIteration == nil && labels?[LifetimeLabel.command] == nil
-            && (labels?[StackLabel.name] != nil || data?.keepsAnonymousVolumes == true)
-    }
-}
-
-extension Mount {
-    /// The name of its volume, before placeholders are filled in; nil for other mounts and anonymous volumes.
-    public var volumeName: String? { (type ?? .volume) == .volume && source?.isEmpty == false ? source : nil }
-
-    /// See `NodeVolume.mounting`.
-    public var mounting: String? {
-        NodeVolume.mounting(driver: volumeOptions?.driverConfig?.name, options: volumeOptions?.driverConfig?.options)
+    /// The team that must own the volume of a mount; nil if any volume may be mounted.
+    ///
+    /// - Parameter mount: of the task's spec; nil for a volume that the image declares.
+    public func team(mounting mount: Mount?) -> Team? {
+        volumeLimit.flatMap { mount.map($0.covers) ?? true ? $0.team : nil }
     }
 
-    /// Whether it names the driver `martlet`.
-    public var hasSnapshots: Bool { volumeOptions?.driverConfig?.name == VolumeSettings.driver }
-
-    /// The name of its volume if that is a folder of the node that outlives the task. What a driver or its options mount may be the same on every node.
-    public var localVolumeName: String? {
-        guard let name = volumeName, mounting == nil, !uses(".Task.ID"), !uses(".Task.Name") else { return nil }
-        return name
-    }
-
-    /// Whether its source contains the placeholder.
-    public func uses(_ placeholder: String) -> Bool {
-        guard let source, source.utf8.contains(UInt8(ascii: "{")) else { return false }
-        return source.utf8.indices.contains { source.utf8[$0...].starts(with: placeholder.utf8) }
+    /// The labels of a volume that the task creates: those of its service and of the mount. A team's mount cannot replace the team's labels.
+    ///
+    /// - Parameter mount: as for `team(mounting:)`.
+    public func labels(ofNewVolume mount: Mount?) -> [String: String] {
+        let inherited = (labels ?? [:]).filter {
+            !$0.key.hasPrefix(bytes: Label.namespace) && $0.key != StackLabel.image
+        }
+        let own = mount?.volumeOptions?.labels ?? [:]
+        guard let team = team(mounting: mount) else { return VolumeLabel.reported(inherited, with: own) }
+        return VolumeLabel.reported(inherited.merging(own) { $1 }, with: team.labels)
     }
 }

@@ -118,15 +118,12 @@ public struct NodeVolume: Codable, Sendable, Equatable {
 extension NodeVolume {
     /// Marks volumes that were made without a name (Engine API 1.42).
     package static let anonymousLabel = "com.docker.volume.anonymous"
-    /// The labels in which a node keeps `owner` and `target`.
-    package static let ownerLabel = "martlet.volume.owner"
-    package static let targetLabel = "martlet.volume.target"
 
     /// The anonymous volume of a slot at a path. Two containers that are created at once agree on its name.
     package init(ownedBy owner: String, at target: String) {
         self.init(
             name: Digest.hex(Digest.sha256(Array("\(owner)\0\(target)".utf8))), owner: owner,
-            labels: [Self.anonymousLabel: "", Self.ownerLabel: owner, Self.targetLabel: target])
+            labels: [Self.anonymousLabel: "", Label.volumeOwner.name: owner, Label.volumeTarget.name: target])
         self.target = target
     }
 }

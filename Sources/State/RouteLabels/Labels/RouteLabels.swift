@@ -3,12 +3,8 @@ import Platform
 
 /// The labels `martlet.route` and `martlet.routes.NAME`. Each lists routes, and the labels below it are their options.
 public enum RouteLabels {
-    /// The label of `--route`.
-    public static let main = "martlet.route"
-    private static let namedPrefix = "martlet.routes."
-
     /// Whether it is one of these labels, or a misspelled one.
-    public static func isLabel(_ name: String) -> Bool { name.hasPrefix(bytes: main) }
+    public static func isLabel(_ name: String) -> Bool { name.hasPrefix(bytes: Label.route.name) }
 
     /// Whether a service has any of these labels.
     public static func areIn(_ labels: [String: String]?) -> Bool { labels?.keys.contains(where: isLabel) ?? false }
@@ -90,7 +86,7 @@ public enum RouteLabels {
         for (label, value) in labels.filter({ isLabel($0.key) }).sorted(by: { $0.key < $1.key }) {
             do {
                 guard let (list, option) = parts(of: label) else {
-                    throw RouteMistake("there is no such label. Use \(main) or \(namedPrefix)NAME")
+                    throw RouteMistake("there is no such label. Use \(Label.route) or \(Label.namedRoutes.prefix)NAME")
                 }
                 guard labels[list] != nil else {
                     throw RouteMistake(
@@ -121,10 +117,12 @@ public enum RouteLabels {
 
     /// The label that lists the routes, and the option that this one sets for them.
     private static func parts(of label: String) -> (list: String, option: String?)? {
-        if label == main { return (main, nil) }
-        if let option = label.after(bytes: main + ".") { return (main, String(option)) }
-        guard let (name, option) = label.after(bytes: namedPrefix)?.cut(byte: "."), !name.isEmpty else { return nil }
-        return (namedPrefix + name, option.map(String.init))
+        if label == Label.route.name { return (label, nil) }
+        if let option = label.after(bytes: Label.routeOptions.prefix) { return (Label.route.name, String(option)) }
+        guard let (name, option) = label.after(bytes: Label.namedRoutes.prefix)?.cut(byte: "."), !name.isEmpty else {
+            return nil
+        }
+        return (Label.namedRoutes.prefix + name, option.map(String.init))
     }
 
     /// The labels with other names for the secrets, or the configs, that they name.

@@ -88,7 +88,7 @@ struct ProtectionGap {
         else { return nil }
         let label =
             stricter.label.flatMap { labels[$0] == nil ? $0 : nil }
-            ?? "martlet.routes.protected-\(Digest.hex(Digest.sha256(place.place).prefix(3)))"
+            ?? "\(Label.namedRoutes.prefix)protected-\(Digest.hex(Digest.sha256(place.place).prefix(3)))"
         for (name, value) in labels {
             guard let option = name.after(bytes: list + "."), !["redirect-from", "strip-path"].contains(option) else {
                 continue

@@ -3,9 +3,6 @@ import Platform
 
 /// Gives the protections of a stack to its previews.
 extension RouteProtections {
-    /// A label of a preview's services, with the host in the branch for each of their hosts: `pr.example=shop.example,...`.
-    package static let previewHostsLabel = "martlet.stack.preview-hosts"
-
     /// Gives the services of a preview the protections of their stack. They still have the hosts of their branch.
     ///
     /// - Parameter onlyIfStricter: whether a protection stays if that of the stack would admit a request that it refuses.
@@ -33,7 +30,7 @@ extension RouteProtections {
 
     /// Gives the services of a deployed preview the protections of their stack, and removes the hosts that cannot have them.
     package func pass(toDeployedPreview specs: inout [ServiceSpec], onlyIfStricter: Bool) {
-        let pairs = specs.flatMap { RouteValue.list($0.labels?[Self.previewHostsLabel] ?? "") }.map { entry in
+        let pairs = specs.flatMap { RouteValue.list($0.labels?[Label.previewHosts.name] ?? "") }.map { entry in
             let (host, origin) = entry.cut(byte: "=")
             return (String(host), String(origin ?? host))
         }

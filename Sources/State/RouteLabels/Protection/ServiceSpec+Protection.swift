@@ -20,14 +20,14 @@ extension ServiceSpec {
         return (endpointSpec?.ports ?? []).filter { $0.transport ?? .tcp == .tcp && !addresses.isLocal($0) }
     }
 
-    /// Removes TCP ports, and their entries in `PortAddresses.label`, for which the managers would refuse the next update.
+    /// Removes TCP ports, and their entries in `Label.portAddresses`, for which the managers would refuse the next update.
     mutating func unpublish(_ ports: [PortConfig]) {
         guard !ports.isEmpty else { return }
         endpointSpec?.ports?.removeAll(where: ports.contains)
         let endings = ports.compactMap(\.publishedPort).flatMap { [":\($0)", ":\($0)/tcp"] }
-        let entries = RouteValue.list(labels?[PortAddresses.label] ?? "").filter { entry in
+        let entries = RouteValue.list(labels?[Label.portAddresses.name] ?? "").filter { entry in
             !endings.contains { entry.hasSuffix($0) }
         }
-        labels?[PortAddresses.label] = entries.isEmpty ? nil : entries.joined(separator: ",")
+        labels?[Label.portAddresses.name] = entries.isEmpty ? nil : entries.joined(separator: ",")
     }
 }

@@ -3,8 +3,6 @@ import Platform
 
 /// The ports of Traefik's entry points. Traefik has them in its own configuration, so a service needs a label for each further one.
 package enum TraefikEntryPoints {
-    /// The prefix of the labels that give an entry point its port, or `off`.
-    static let labelPrefix = "martlet.traefik.entrypoint."
     static let plain: Set = ["web", "http", "insecure", "web-insecure"]
     static let secure: Set = ["websecure", "web-secure", "https", "secure"]
 
@@ -16,7 +14,7 @@ package enum TraefikEntryPoints {
     /// Whether a service names the port of an entry point.
     package static func areIn(_ spec: ServiceSpec) -> Bool {
         [spec.labels, spec.taskTemplate.containerSpec?.labels].contains { labels in
-            labels?.keys.contains { $0.hasPrefix(bytes: labelPrefix) } ?? false
+            labels?.keys.contains { $0.hasPrefix(bytes: Label.traefikEntryPoints.prefix) } ?? false
         }
     }
 
@@ -40,7 +38,7 @@ package enum TraefikEntryPoints {
                 // A small number counts entry points, as in `mqtt-2`.
                 let port = named.flatMap { $0 > 20 ? $0 : nil } ?? target
                 guard !unsafePorts.contains(port), taken.isDisjoint(with: [port, target]) else { continue }
-                spec.labels = (spec.labels ?? [:]).merging([labelPrefix + name: "\(port)"]) { $1 }
+                spec.labels = (spec.labels ?? [:]).merging([Label.traefikEntryPoints.prefix + name: "\(port)"]) { $1 }
             }
         }
     }
@@ -67,7 +65,8 @@ package enum TraefikEntryPoints {
         return try names.filter { labels.entryPoints[$0] != "off" }.map { name throws(RouteMistake) in
             guard let port = labels.entryPoints[name] else {
                 throw RouteMistake(
-                    "its entry point has no port. Add the label \(labelPrefix)\(RouteMistake.shown(name))=PORT")
+                    "its entry point has no port. Add the label \(Label.traefikEntryPoints.prefix)\(RouteMistake.shown(name))=PORT"
+                )
             }
             var route = WebRoute(tcpPort: try RouteValue.port(port), port: 0)
             route.port = nil

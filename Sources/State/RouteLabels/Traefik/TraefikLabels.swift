@@ -42,7 +42,7 @@ struct TraefikLabels {
         var enable = "true"
         for labels in [spec.taskTemplate.containerSpec?.labels, spec.labels] {
             for (label, value) in (labels ?? [:]).sorted(by: { $0.key < $1.key }) {
-                if let name = label.after(bytes: TraefikEntryPoints.labelPrefix) {
+                if let name = label.after(bytes: Label.traefikEntryPoints.prefix) {
                     entryPoints[name.lowercased()] = value
                 }
                 guard let parts = label.after(bytes: Self.prefix)?.lowercased().split(byte: ".", maxSplits: 3) else {

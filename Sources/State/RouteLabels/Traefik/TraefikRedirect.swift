@@ -3,11 +3,9 @@ import Platform
 
 /// Stands in for the redirect to HTTPS that most stacks leave to the entry points of Traefik's own service.
 public enum TraefikRedirect {
-    /// `true` or `false`, in place of `Service.redirectsHTTP`.
-    public static let label = "martlet.traefik.redirect"
-
     static func applies(to service: Service) -> Bool {
-        service.spec.labels?[label].map { TraefikLabels.flag($0) != false } ?? service.redirectsHTTP ?? false
+        service.spec.labels?[Label.traefikRedirect.name].map { TraefikLabels.flag($0) != false } ?? service
+            .redirectsHTTP ?? false
     }
 
     /// Whether a service that is written now gets the redirect: it gets its first labels of Traefik, and its stack has no older ones.
@@ -26,10 +24,10 @@ public enum TraefikRedirect {
         let (name, container) = (service.name ?? "", service.spec.taskTemplate.containerSpec)
         var warnings: [String] = []
         let plain = RouteSet(of: service, settings).plainTraefikRoutes
-        if let first = plain.first, service.spec.labels?[label] == nil {
+        if let first = plain.first, service.spec.labels?[Label.traefikRedirect.name] == nil {
             warnings.append(
                 "\(name) serves \(first.place)\(plain.count > 1 ? " and other routes" : "") by plain HTTP too. "
-                    + "If Traefik's own service has redirected to HTTPS, add \(label)=true to its deploy.labels. "
+                    + "If Traefik's own service has redirected to HTTPS, add \(Label.traefikRedirect)=true to its deploy.labels. "
                     + "Set it to false to turn this warning off")
         }
         let words = (container?.command ?? []) + (container?.args ?? []) + (container?.env ?? [])

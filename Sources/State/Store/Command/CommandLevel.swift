@@ -113,7 +113,7 @@ public enum CommandLevel {
     public static let seedUpdates = 16
     /// `Service.isRestored`, and what releases record about a half-deployed stack.
     public static let stackBasis = 16
-    /// Services with `DiscoveryLabel.enable`.
+    /// Services with `Label.discovery`.
     public static let taskDiscovery = 16
     /// `RejoinGrant`.
     public static let rejoinGrants = 16

@@ -97,7 +97,7 @@ enum AppInstall: Command {
                 "Run 'clusterctl stack env get \(application.name) \(example)' to see one, and 'clusterctl stack env ls \(application.name)' for the user names."
             )
         }
-        if stack.services.contains(where: { $0.spec.labels?[Provider.Action.connect.rawValue] != nil }) {
+        if stack.services.contains(where: { $0.spec.labels?[Provider.Action.connect.label] != nil }) {
             console.line("Run 'clusterctl app connect \(application.name) STACK' to connect a stack to it.")
         }
         for address in project.addresses.reversed() { console.line(address) }

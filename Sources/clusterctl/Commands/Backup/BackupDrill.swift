@@ -17,7 +17,7 @@ enum BackupDrill: Command {
         ],
         notes: [
             "The services with data must become healthy, or run for 30 s if they have no health check.",
-            "The command in a service's label \(BackupLabel.check) must succeed too.",
+            "The command in a service's label \(Label.backupCheck) must succeed too.",
             "The drill continues if this command is interrupted. 'backup ls' shows its result.",
         ],
         examples: [.init("clusterctl backup drill shop", "Test the latest backup of a stack")])

@@ -38,8 +38,8 @@ enum FileUpdate {
         }
         let data = try FileCommands.data(kind, path)
         let number = newest.number + 1
-        labels[FileVersionLabel.base] = newest.baseName
-        labels[FileVersionLabel.number] = "\(number)"
+        labels[Label.versionOf.name] = newest.baseName
+        labels[Label.version.name] = "\(number)"
         let name = "\(newest.baseName).\(number)"
         let id = try await FileCommands.create(
             kind, FileSpec(name: name, labels: labels, data: data, templateDriver: newest.spec.templating?.name),

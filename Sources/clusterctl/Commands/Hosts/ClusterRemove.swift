@@ -27,7 +27,7 @@ enum ClusterRemove: Command {
         }
         session.console.line("The cluster is removed.")
         var contexts = try Contexts.load(session.environment)
-        let hosts = Set(nodes.compactMap { $0.spec.labels?[Node.sshLabel] }.map { SSHHost.scheme + $0 })
+        let hosts = Set(nodes.compactMap { $0.spec.labels?[Label.ssh.name] }.map { SSHHost.scheme + $0 })
         let gone = contexts.contexts.filter { hosts.contains($0.value.host) }.keys.sorted()
         guard !gone.isEmpty else { return }
         for name in gone {

@@ -49,7 +49,7 @@ enum NodeDrain: Command {
             let node = try await NodeUpdate.change(name, session) { spec in
                 spec.availability = .drain
                 var labels = spec.labels ?? [:]
-                labels[VolumeLabel.stopsAll] = arguments.flag("stop-all") ? "true" : nil
+                labels[Label.drainStopsAll.name] = arguments.flag("stop-all") ? "true" : nil
                 spec.labels = labels
             }
             session.console.line(node.displayName)

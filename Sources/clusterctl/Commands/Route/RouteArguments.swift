@@ -24,7 +24,7 @@ enum RouteArguments {
             return given
         }
         var labels = given ?? [:]
-        var routes = RouteValue.list(labels[RouteLabels.main] ?? "")
+        var routes = RouteValue.list(labels[Label.route.name] ?? "")
         for option in ["route-rm", "route", "route-add"] {
             for word in arguments.values(option).flatMap({
                 $0.split(byte: ",", omittingEmptySubsequences: false).map(String.init)
@@ -36,18 +36,18 @@ enum RouteArguments {
                 let index = routes.firstIndex { (try? RouteLabels.route($0).place) == place }
                 if option == "route-rm", index == nil {
                     throw arguments.usage(
-                        "--route-rm: the label \(RouteLabels.main) of the service has no route \(place)")
+                        "--route-rm: the label \(Label.route) of the service has no route \(place)")
                 }
                 routes.replaceSubrange(
                     index.map { $0..<$0 + 1 } ?? routes.count..<routes.count, with: option == "route-rm" ? [] : [word])
             }
         }
-        let prefix = RouteLabels.main + "."
+        let prefix = Label.route.name + "."
         for key in arguments.values("route-opt-rm") { labels[prefix + key] = nil }
         for (key, value) in try arguments.pairs("route-opt") ?? [:] { labels[prefix + key] = value }
-        labels[RouteLabels.main] = routes.joined(separator: ",")
+        labels[Label.route.name] = routes.joined(separator: ",")
         guard routes.isEmpty else { return labels }
         guard !arguments.flag("route-opt") else { throw arguments.usage("--route-opt needs a route") }
-        return labels.filter { $0.key != RouteLabels.main && !$0.key.hasPrefix(bytes: prefix) }
+        return labels.filter { $0.key != Label.route.name && !$0.key.hasPrefix(bytes: prefix) }
     }
 }

@@ -4,7 +4,7 @@ import Platform
 
 /// Messages about services whose number of replicas the managers choose.
 enum ScalingText {
-    private static let prefix = ServiceSpec.scalePrefix
+    private static let prefix = Label.scalePrefix
 
     /// A warning if the managers will change the number that a user sets; nil if it stays.
     static func afterScaling(_ service: Service, to replicas: UInt64) -> String? {

@@ -103,14 +103,14 @@ extension ServiceSpec {
             task.networks = networks
         }
         var labels = try arguments.pairs("label") ?? [:]
-        if let schedule = arguments.value("schedule") { labels["martlet.schedule"] = schedule }
-        if let zone = arguments.value("timezone") { labels["martlet.schedule.timezone"] = zone }
-        if let priority = try arguments.integer("priority", in: 0...100) { labels["martlet.priority"] = "\(priority)" }
+        if let schedule = arguments.value("schedule") { labels[Label.schedule.name] = schedule }
+        if let zone = arguments.value("timezone") { labels[Label.scheduleTimeZone.name] = zone }
+        if let priority = try arguments.integer("priority", in: 0...100) { labels[Label.priority.name] = "\(priority)" }
         try addScaling(arguments, task.resources, to: &labels)
         let staged = try RouteArguments.labels(UpdateArguments.labels(labels, arguments), arguments)
         var spec = ServiceSpec(name: name, labels: staged, taskTemplate: task)
         spec.mode = try mode(arguments, previous: previous?.mode)
-        if let least = labels["martlet.scale.min"].flatMap({ UInt64($0) }),
+        if let least = labels[Label.scaleMin.name].flatMap({ UInt64($0) }),
             let replicas = spec.mode?.replicated?.replicas,
             previous?.isScaled != true, !arguments.flag("replicas")
         {
@@ -127,25 +127,25 @@ extension ServiceSpec {
     ) throws(UsageError) {
         let hasCPUs = [resources?.reservations, resources?.limits].contains { ($0?.nanoCPUs ?? 0) > 0 }
         let advice = "Use --reserve-cpu or --limit-cpu"
-        let measures = ["cpu", "memory", "requests", "metric"].map { "martlet.scale.\($0)" }
+        let measures = [Label.scaleCPU, .scaleMemory, .scaleRequests, .scaleMetric].map(\.name)
         if let text = arguments.value("scale") {
             let bounds = text.split(byte: "-", omittingEmptySubsequences: false).map { UInt64($0) }
             guard bounds.count == 2, let least = bounds[0], let most = bounds[1], least <= most else {
                 throw arguments.invalid("scale", text, "the fewest and the most tasks, such as 2-10")
             }
-            (labels["martlet.scale.min"], labels["martlet.scale.max"]) = ("\(least)", "\(most)")
+            (labels[Label.scaleMin.name], labels[Label.scaleMax.name]) = ("\(least)", "\(most)")
             if !measures.contains(where: { labels[$0] != nil }) {
-                guard hasCPUs || labels["martlet.scale.schedule"] != nil else {
+                guard hasCPUs || labels[Label.scaleSchedule.name] != nil else {
                     throw arguments.usage("--scale follows the use of CPUs that are reserved or limited. \(advice)")
                 }
-                if hasCPUs { labels["martlet.scale.cpu"] = "70%" }
+                if hasCPUs { labels[Label.scaleCPU.name] = "70%" }
             }
         }
         if let share = arguments.value("scale-cpu") {
             guard hasCPUs else {
                 throw arguments.usage("--scale-cpu needs CPUs that are reserved or limited. \(advice)")
             }
-            labels["martlet.scale.cpu"] = share
+            labels[Label.scaleCPU.name] = share
         }
     }
 

@@ -43,7 +43,7 @@ extension ServiceSpec {
         labels = try UpdateArguments.labels(try Self.edited(labels, arguments, "label"), arguments)
         labels = try RouteArguments.labels(labels, arguments)
         if let priority = try arguments.integer("priority", in: 0...100) {
-            labels = (labels ?? [:]).merging(["martlet.priority": "\(priority)"]) { $1 }
+            labels = (labels ?? [:]).merging([Label.priority.name: "\(priority)"]) { $1 }
         }
         try editEndpoint(arguments)
         try editNetworks(arguments, names: networks)

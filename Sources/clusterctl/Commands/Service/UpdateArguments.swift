@@ -33,11 +33,9 @@ enum UpdateArguments {
     ]
     static let names = Set(options.map(\.name))
 
-    static let canaryLabel = "martlet.update.canary"
-
     private static let labels = [
-        "canary": canaryLabel, "update-strategy": "martlet.update.strategy",
-        "update-keep": "martlet.update.keep",
+        "canary": Label.canary.name, "update-strategy": Label.updateStrategy.name,
+        "update-keep": Label.updateKeep.name,
     ]
 
     /// The settings that the command line names; nil if it names none.

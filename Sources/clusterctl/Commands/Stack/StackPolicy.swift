@@ -1,4 +1,5 @@
 import APIClient
+import Model
 import NetworkPolicy
 import Platform
 
@@ -17,7 +18,7 @@ enum StackPolicy: Command {
             throw Failure(
                 "the stack \(stack) records no connections",
                 hint:
-                    "Give one of its services the label \(PolicyLabels.stackDenial)=record, deploy it, and use it for a while."
+                    "Give one of its services the label \(Label.denyStack)=record, deploy it, and use it for a while."
             )
         }
         if report.connections.contains(where: {

@@ -103,7 +103,7 @@ enum TaskListing {
 extension Service {
     /// Whether the task tries a version that is not promoted yet.
     fileprivate func hasCanary(_ task: ClusterTask) -> Bool {
-        let canaries = spec.labels?[UpdateArguments.canaryLabel].flatMap { Int($0) } ?? 0
+        let canaries = spec.labels?[Label.canary.name].flatMap { Int($0) } ?? 0
         return canaries > 0 && updateStatus != nil && updateStatus?.completedAt == nil
             && promotedVersion != specVersion && task.specVersion == specVersion
     }

@@ -73,7 +73,7 @@ extension DiscoveryNode {
                 throw HTTPError(
                     .forbidden,
                     "\(error.message). Use a key below \(task.owner.prefix), or grant more with the labels "
-                        + "\(DiscoveryLabel.enable).keys.read and .write")
+                        + "\(Label.discovery).keys.read and .write")
             }
         case "agent", "catalog", "health", "session", "status": break
         default: throw HTTPError(.forbidden, "Permission denied: tasks cannot use \(request.path.prefix(200))")

@@ -45,7 +45,7 @@ struct NameScopeTests {
             "s", "inner", subnet: "10.0.1.0/24",
             endpoints: (1...replicas).map { try endpoint("t\($0)", of: "shop_web", "10.0.1.1\($0)") },
             services: [service("shop", "web", "10.0.1.2")])
-        let labels = isOfRelease ? [StackLabel.replicas: "1"] : nil
+        let labels = isOfRelease ? [Label.replicas.name: "1"] : nil
         #expect(try resolve("web", labels: labels, on: [network]) == [address])
         #expect(try resolve("web", task: "other", labels: labels, on: [network]) == ["10.0.1.2"])
     }

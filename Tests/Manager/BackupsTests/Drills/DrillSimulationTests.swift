@@ -22,10 +22,10 @@ import Testing
     private func run(seed: UInt64, _ fault: Fault, in phase: DrillSummary.Phase) throws {
         var cluster = try DrilledCluster(seed: seed)
         let data = DrilledCluster.volume("shop_data")
-        try cluster.deploy("shop_db", [data], labels: [BackupLabel.check: "query"])
+        try cluster.deploy("shop_db", [data], labels: [Label.backupCheck.name: "query"])
         try cluster.deploy(
             "shop_web", [DrilledCluster.volume("shop_uploads"), DrilledCluster.volume("shop_data", at: "/db")])
-        try cluster.deploy("wiki_db", [DrilledCluster.volume("wiki_data")], labels: [BackupLabel.check: "query"])
+        try cluster.deploy("wiki_db", [DrilledCluster.volume("wiki_data")], labels: [Label.backupCheck.name: "query"])
         try cluster.backUp()
         let real = ["shop_db", "shop_web", "wiki_db"].flatMap(cluster.world.running).map(\.id)
         let (ids, disks) = (try cluster.begin(nil), cluster.disks)

@@ -12,7 +12,7 @@ import Testing
 
 @Suite(.timeLimit(.minutes(10)), .besideOthers) struct DrillTests {
     private let data = DrilledCluster.volume("shop_data")
-    private let check = [BackupLabel.check: "query"]
+    private let check = [Label.backupCheck.name: "query"]
 
     private func shop(labels: [String: String] = [:], memory: Int64? = nil, isWeekly: Bool? = nil) throws
         -> DrilledCluster
@@ -48,8 +48,8 @@ import Testing
     }
 
     @Test func copyUsesTheStoreWithItsOwnPrefixAndWithoutGrants() throws {
-        let (limit, grant) = (DiscoveryLimits.Kind.keys.rawValue, DiscoveryLabel.enable + ".keys.write")
-        var cluster = try shop(labels: [DiscoveryLabel.enable: "true", limit: "5", grant: "martlet/stacks/shop/"])
+        let (limit, grant) = (Label.maxKeys.name, Label.writeKeys.name)
+        var cluster = try shop(labels: [Label.discovery.name: "true", limit: "5", grant: "martlet/stacks/shop/"])
         let id = try cluster.drill(until: .restoring).id
         #expect(cluster.snapshot.get(Drill.self, id)?.awaitsKeys == true)
         let copy = try #require(cluster.copy(of: "shop_db")).spec
@@ -111,8 +111,8 @@ import Testing
     }
 
     @Test func drillWithoutFreeRoomDisplacesNothing() throws {
-        var cluster = try shop(labels: [PlacementLabels.priority: "100"], memory: 6)
-        try cluster.world.add("batch", replicas: 2, labels: [PlacementLabels.priority: "1"], memory: 6)
+        var cluster = try shop(labels: [Label.priority.name: "100"], memory: 6)
+        try cluster.world.add("batch", replicas: 2, labels: [Label.priority.name: "1"], memory: 6)
         try cluster.world.settle()
         let tasks = cluster.world.running("batch")
         #expect(try cluster.drill().reason?.hasPrefix("no node has enough capacity for the copy of shop_db") == true)
@@ -142,7 +142,7 @@ import Testing
             ]
         }
         try cluster.deploy("shop_alone", [DrilledCluster.volume("shop_more")]) { $0.taskTemplate.networks = nil }
-        try cluster.deploy("shop_side", [data], labels: [GroupLabels.besideLabel: "db"])
+        try cluster.deploy("shop_side", [data], labels: [Label.group.name: "db"])
         try cluster.deploy("shop_report", [data]) { $0.mode = .replicatedJob(total: 1, atOnce: 1) }
         try cluster.deploy("shop_web", [])
         try cluster.backUp()
@@ -210,13 +210,29 @@ import Testing
     }
 
     @Test func serviceThatIsConnectedToAnotherStackIsOnlyRestored() throws {
-        var cluster = try shop(labels: [StackLabel.connections: "pg:DATABASE_URL"])
+        var cluster = try shop(labels: [Label.connections.name: "pg:DATABASE_URL"])
         let drill = try cluster.drill()
         #expect(drill.result == .partial && drill.notes.first?.contains("it needs the stack pg") == true)
     }
 
+    @Test(arguments: ["trial", nil]) func onlyASecondStackKeepsReadinessAndLeaderChecks(name: String?) throws {
+        let checks = [
+            "martlet.ready": "tcp:5432", "martlet.ready.interval": "2s", "martlet.leader": "http:8008/primary",
+            "martlet.leader.handover": "switchover",
+        ]
+        var cluster = try shop()
+        try cluster.world.change(Service.self, try #require(cluster.snapshot.named(Service.self, "shop_db").first).id) {
+            $0.spec.labels?.merge(checks) { $1 }
+            $0.spec.labels?[Label.replicatedData.name] = "true"
+        }
+        try cluster.drill(as: name, until: .restoring)
+        let labels = try #require(cluster.copy(of: "shop_db")?.spec.labels)
+        #expect(labels.filter { TaskChecks.isLabel($0.key) } == (name == nil ? [:] : checks))
+        #expect(labels[Label.replicatedData.name] == "true")
+    }
+
     @Test func copyLacksTheSecretVariablesOfConnections() throws {
-        var cluster = try shop(labels: [StackLabel.connections: "pg:DATABASE_URL"])
+        var cluster = try shop(labels: [Label.connections.name: "pg:DATABASE_URL"])
         let id = try cluster.drill(until: .restoring).id
         let drill = try #require(cluster.snapshot.get(Drill.self, id))
         var service = try #require(cluster.snapshot.named(Service.self, "shop_db").first)

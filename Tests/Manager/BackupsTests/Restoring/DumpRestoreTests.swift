@@ -13,9 +13,9 @@ import Testing
 @testable import Planning
 
 @Suite(.timeLimit(.minutes(10)), .besideOthers) struct DumpRestoreTests {
-    private static let dump = [BackupLabel.command: "dump"]
-    private static let excluded = dump.merging([BackupLabel.exclude: "/v0"]) { $1 }
-    private static let loading = excluded.merging([BackupLabel.load: "load"]) { $1 }
+    private static let dump = [Label.backupCommand.name: "dump"]
+    private static let excluded = dump.merging([Label.backupExclude.name: "/v0"]) { $1 }
+    private static let loading = excluded.merging([Label.backupLoad.name: "load"]) { $1 }
 
     /// The service `sql` on `node1`, and a backup that has read its volumes while it ran.
     private func cluster(_ labels: [String: String], volumes: [String] = ["tables", "dumps"]) async throws
@@ -209,7 +209,7 @@ import Testing
 
     @Test(arguments: [(["tables"], "true"), (["tables", "dumps"], "false")])
     func singleVolumeOrNoPauseIsAChoiceWithAWarning(volumes: [String], pause: String) async throws {
-        var cluster = try await cluster(Self.dump.merging([BackupLabel.pause: pause]) { $1 }, volumes: volumes)
+        var cluster = try await cluster(Self.dump.merging([Label.backupPause.name: pause]) { $1 }, volumes: volumes)
         #expect(try restore(&cluster).warnings.first?.hasPrefix("sql starts on tables") == true)
     }
 
@@ -241,7 +241,7 @@ import Testing
 
     @Test func recoveredDatabaseWaitsInsteadOfStartingEmptyBesideItsDump() async throws {
         var cluster = try await cluster(Self.excluded)
-        #expect(cluster.listing.backups.last?.warnings?.first?.contains(BackupLabel.load) == true)
+        #expect(cluster.listing.backups.last?.warnings?.first?.contains(Label.backupLoad.name) == true)
         try await recover(&cluster)
         try finish(&cluster)
         #expect(places(cluster) == ["data waiting", "dumps restored", "tables missing"])
@@ -275,8 +275,8 @@ import Testing
 
     @Test(arguments: [
         ([String: String](), Drill.Result.partial, "is only restored"),
-        ([BackupLabel.check: "query"], .ok, "would start with an empty shop_data"),
-        ([BackupLabel.load: "load"], .ok, "starts from its dump"),
+        ([Label.backupCheck.name: "query"], .ok, "would start with an empty shop_data"),
+        ([Label.backupLoad.name: "load"], .ok, "starts from its dump"),
     ])
     func drillNeedsALoadOrACheckToStartADatabaseWithoutItsFiles(
         labels: [String: String], result: Drill.Result, note: String

@@ -49,18 +49,18 @@ import Testing
             + "martlet.backup=true to save it, or martlet.backup.exclude=/media"
         #expect(cluster.savedNames == ["data"] && cluster.last?.isComplete == false && cluster.last?.failures == [])
         #expect(cluster.last?.leftOut == [message] && cluster.listing.warnings == [message])
-        try cluster.label("app", [BackupLabel.exclude: "/other, /media/"])
+        try cluster.label("app", [Label.backupExclude.name: "/other, /media/"])
         #expect(cluster.coverage(Self.folder) == .excluded && cluster.listing.warnings == [])
-        try cluster.label("app", [BackupLabel.include: "true"])
+        try cluster.label("app", [Label.backup.name: "true"])
         try await cluster.run()
         #expect(cluster.last?.isComplete == true && cluster.savedNames == [Self.folder, "data"])
     }
 
     @Test func archivedFolderIsLeftOutOnlyIfItsServiceReports() throws {
         var cluster = try clusterWithFolder()
-        try cluster.label("app", [BackupLabel.archived: "/media/"])
+        try cluster.label("app", [Label.backupArchived.name: "/media/"])
         #expect(cluster.coverage(Self.folder) == .saved)
-        try cluster.label("app", [BackupLabel.archived: "/media/", TaskChecks.reportLabel: "state"])
+        try cluster.label("app", [Label.backupArchived.name: "/media/", Label.report.name: "state"])
         #expect(cluster.coverage(Self.folder) == .excluded && cluster.listing.warnings == [])
     }
 
@@ -103,7 +103,7 @@ import Testing
         #expect(cluster.coverage("media") == .leftOut(reason) && cluster.listing.backups.map(\.isComplete) == [false])
         #expect(cluster.listing.warnings == cluster.last?.leftOut && cluster.listing.warnings.count == 1)
         #expect(cluster.listing.warnings.first?.hasSuffix("the label martlet.backup.exclude=/a,b") == true)
-        try cluster.label("app", [BackupLabel.exclude: "/a,b"])
+        try cluster.label("app", [Label.backupExclude.name: "/a,b"])
         try await cluster.run()
         #expect(cluster.last?.isComplete == true && cluster.listing.warnings == [])
     }
@@ -141,7 +141,7 @@ import Testing
     // MARK: Commands
 
     @Test func volumesAreNotSavedWhileTheTaskOfTheirCommandIsDown() async throws {
-        var cluster = try BackedUpCluster(labels: [BackupLabel.command: "dump"])
+        var cluster = try BackedUpCluster(labels: [Label.backupCommand.name: "dump"])
         try cluster.world.nameContainers()
         try await cluster.run()
         try cluster.world.updateService("db") { $0.mode?.replicated?.replicas = 0 }
@@ -153,9 +153,10 @@ import Testing
     }
 
     @Test func commandReplacesThePauseOnlyForVolumesThatNoOtherServiceWrites() async throws {
-        var cluster = try BackedUpCluster(labels: [BackupLabel.include: "false"])
+        var cluster = try BackedUpCluster(labels: [Label.backup.name: "false"])
         let node = "node.hostname==node1"
-        try cluster.world.deploy("sql", volumes: ["tables", "shared"], labels: [BackupLabel.command: "dump"], on: node)
+        try cluster.world.deploy(
+            "sql", volumes: ["tables", "shared"], labels: [Label.backupCommand.name: "dump"], on: node)
         try cluster.world.deploy("app", volumes: ["shared", "uploads"], on: node)
         try cluster.world.nameContainers()
         try await cluster.run()

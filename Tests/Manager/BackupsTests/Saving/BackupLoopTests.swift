@@ -76,7 +76,7 @@ import Testing
     }
 
     @Test func backupOfAnExcludedVolumeIsNoPartOfLaterOnes() async throws {
-        var cluster = try BackedUpCluster(labels: [BackupLabel.include: "false"])
+        var cluster = try BackedUpCluster(labels: [Label.backup.name: "false"])
         try await cluster.run(onlyData: true)
         try await cluster.run()
         #expect(cluster.world.snapshot.backups.map(\.volumeBackups.count) == [1, 0])
@@ -134,9 +134,9 @@ import Testing
 
     @Test(
         arguments: [
-            ([:], [true]), ([BackupLabel.include: "false"], []), ([BackupLabel.pause: "false"], [false]),
-            ([BackupLabel.command: "dump"], [false]),
-            ([BackupLabel.command: "dump", BackupLabel.pause: "true"], [true]),
+            ([:], [true]), ([Label.backup.name: "false"], []), ([Label.backupPause.name: "false"], [false]),
+            ([Label.backupCommand.name: "dump"], [false]),
+            ([Label.backupCommand.name: "dump", Label.backupPause.name: "true"], [true]),
         ] as [([String: String], [Bool])])
     func labelsOfAServiceChooseAndPauseItsVolumes(labels: [String: String], pauses: [Bool]) async throws {
         var cluster = try BackedUpCluster(labels: labels)
@@ -145,7 +145,7 @@ import Testing
         await cluster.pass(day)
         let requests = cluster.storage.state.withLock { $0.requests }
         #expect(requests.flatMap(\.items).map(\.mayPause) == pauses)
-        #expect(requests.first?.commands["c1"] == labels[BackupLabel.command])
+        #expect(requests.first?.commands["c1"] == labels[Label.backupCommand.name])
         #expect(requests.allSatisfy { $0.repository.name == .volumes && $0.repository.key.password == "node" })
     }
 

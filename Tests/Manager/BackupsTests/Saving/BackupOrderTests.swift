@@ -11,7 +11,7 @@ import Testing
 @Suite(.timeLimit(.minutes(10)), .besideOthers) struct BackupOrderTests {
     @Test(arguments: ["node1", "node3"])
     func databaseIsSavedBeforeTheFilesOfItsApplication(databaseNode: String) async throws {
-        var cluster = try BackedUpCluster(labels: [BackupLabel.include: "false"])
+        var cluster = try BackedUpCluster(labels: [Label.backup.name: "false"])
         let spec = try ReleaseCluster.spec(
             "services: {proxy: {image: web, depends_on: [app]}, app: {image: web, depends_on: [db]}, db: {image: web}}")
         try cluster.world.commit { _ = try $0.add(spec, by: ReleaseAuthor(name: nil, tokenID: nil)) }

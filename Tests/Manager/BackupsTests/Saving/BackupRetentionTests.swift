@@ -115,7 +115,7 @@ import Testing
         var cluster = try twoStacks(keep: ["last": 1, "daily": 0, "weekly": 0, "monthly": 0])
         try cluster.world.remove("web")
         try cluster.world.change(ClusterVolume.self, ClusterVolume.id("pages", on: "node3")) {
-            $0.volume.labels = [BackupLabel.include: "false"]
+            $0.volume.labels = [Label.backup.name: "false"]
         }
         cluster.storage.state.withLock { $0.savedSize = 1_000_000 }
         try await cluster.run()

@@ -111,9 +111,9 @@ actor BackupSimulation {
 
     private func deploy() throws {
         try world.setUpBackups()
-        try world.deploy("db", volumes: ["data", "dumps"], labels: [BackupLabel.command: "dump"])
+        try world.deploy("db", volumes: ["data", "dumps"], labels: [Label.backupCommand.name: "dump"])
         try world.deploy("web", volumes: ["pages"], replicas: 2)
-        try world.deploy("memory", volumes: [Self.excluded], labels: [BackupLabel.include: "false"])
+        try world.deploy("memory", volumes: [Self.excluded], labels: [Label.backup.name: "false"])
         try world.deploy("agent", volumes: []) {
             $0.mode = .global
             $0.taskTemplate.containerSpec?.mounts = [Mount(type: .bind, source: Self.folder, target: "/spool")]

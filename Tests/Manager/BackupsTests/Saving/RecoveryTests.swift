@@ -37,7 +37,7 @@ import Testing
         #expect(cluster.listing.warnings.contains { $0.hasPrefix("the service web reads /srv/site.conf") })
     }
 
-    @Test(arguments: [nil, [PlacementLabels.lostNode: "replace"]])
+    @Test(arguments: [nil, [Label.lostNode.name: "replace"]])
     func taskOfARestoredClusterWaitsForItsVolume(labels: [String: String]?) async throws {
         var cluster = try BackedUpCluster(labels: labels)
         try await cluster.recover(on: "other")
@@ -141,7 +141,7 @@ import Testing
     }
 
     @Test func taskOfAGlobalServiceWaitsForTheVolumeOfItsHost() async throws {
-        var cluster = try BackedUpCluster(labels: [BackupLabel.include: "false"])
+        var cluster = try BackedUpCluster(labels: [Label.backup.name: "false"])
         try cluster.world.deploy("agent", volumes: ["spool"]) { $0.mode = .global }
         try cluster.world.report([NodeVolume(name: "spool")], from: "node3")
         try await cluster.recover(on: "node1")

@@ -68,7 +68,7 @@ import Testing
     @Test func backupOfAStackHasAllDataWithoutExcludedAndLaterVolumes() async throws {
         var cluster = try await cluster()
         let labels = [StackLabel.name: "shop"]
-        let excluding = labels.merging([BackupLabel.exclude: "/v0"]) { $1 }
+        let excluding = labels.merging([Label.backupExclude.name: "/v0"]) { $1 }
         try cluster.world.change(Service.self, "shop_db") { $0.spec.labels = excluding }
         try await cluster.run(stack: "shop")
         try cluster.world.deploy("shop_new", volumes: ["later"], labels: labels, on: "node.hostname==node3")

@@ -39,7 +39,7 @@ import Testing
         try await cluster.run()
         #expect(cluster.last?.isComplete == false && cluster.last?.leftOut == cluster.listing.warnings)
         #expect(cluster.listing.warnings.map { $0.hasPrefix("the directory \(path) ") } == [true])
-        try cluster.label("app", [BackupLabel.exclude: "/db"])
+        try cluster.label("app", [Label.backupExclude.name: "/db"])
         try await cluster.run()
         #expect(cluster.last?.isComplete == true && cluster.listing.warnings == [])
     }
@@ -51,7 +51,7 @@ import Testing
         try await cluster.run()
         #expect(cluster.last?.isComplete == false && cluster.last?.leftOut == cluster.listing.warnings)
         #expect(cluster.listing.warnings.map { $0.hasPrefix("the backup has no data of app") } == [true])
-        try cluster.label("app", [BackupLabel.include: "false"])
+        try cluster.label("app", [Label.backup.name: "false"])
         #expect(cluster.listing.warnings == [])
         try cluster.label("app", [:])
         cluster.storage.state.withLock { $0.savedSize = 100 }

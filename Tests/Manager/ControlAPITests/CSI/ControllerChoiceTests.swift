@@ -13,7 +13,7 @@ import Testing
     private func world(nodeID: String? = nil, controllerMode: ServiceMode? = nil) throws -> World {
         var world = try World(seed: 1, nodes: 3)
         if let controllerMode {
-            try world.add("controller", labels: [CSILabel.plugin: "disks", CSILabel.type: "controller"]) {
+            try world.add("controller", labels: [Label.csiPlugin.name: "disks", Label.csiType.name: "controller"]) {
                 $0.mode = controllerMode
                 $0.taskTemplate.containerSpec?.capabilityAdd = ["CAP_SYS_ADMIN"]
             }

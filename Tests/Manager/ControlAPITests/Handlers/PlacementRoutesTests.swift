@@ -54,7 +54,7 @@ import Testing
         try await TestAPI.run { api in
             try await api.cluster.addNode("n1")
             try await api.cluster.addService("web")
-            try await api.cluster.change(Service.self, "web") { $0.spec.labels = [ScaleLabel.max: "3"] }
+            try await api.cluster.change(Service.self, "web") { $0.spec.labels = [Label.scaleMax.name: "3"] }
             try await api.cluster.addTask("t1", node: "n1")
             let explanation = try PlacementExplanation(try AccessView(api.cluster.snapshot, tokenID: nil), "web")
             let report = try explanation.report(scalingNotes: ["web": "no metrics for q", "db": "as scheduled"])

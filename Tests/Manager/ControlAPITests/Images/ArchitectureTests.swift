@@ -66,7 +66,7 @@ import Testing
     @Test(arguments: [false, true]) mutating func mainTaskGoesWhereTheImageOfItsMemberFits(runsBefore: Bool) throws {
         try deploy("web", .replicated(3), madeFor: ["amd64", "arm64"])
         if runsBefore { try world.settle() }
-        try deploy("helper", .replicated(1), madeFor: ["arm64"], labels: [GroupLabels.besideLabel: "web"])
+        try deploy("helper", .replicated(1), madeFor: ["arm64"], labels: [Label.group.name: "web"])
         try world.settle()
         #expect(nodes == ["node3"] && world.running("helper").count == 3)
     }

@@ -73,14 +73,14 @@ import Testing
     }
 
     @Test func stepsAfterPromotionAreMarked() throws {
-        let web = try UpdatedService(labels: [UpdateLabel.canary: "1"])
+        let web = try UpdatedService(labels: [Label.canary.name: "1"])
         let plan = try plan(web) { $0.taskTemplate.containerSpec?.image = "bb:2" }
         #expect(plan.steps.map(\.action) == [.replace, .replace, .replace])
         #expect(plan.steps.map(\.afterPromotion) == [nil, true, true])
     }
 
     @Test func aBlueGreenUpdateIsPlannedToo() throws {
-        let web = try UpdatedService(labels: [UpdateLabel.strategy: "blue-green"])
+        let web = try UpdatedService(labels: [Label.updateStrategy.name: "blue-green"])
         let plan = try plan(web) { $0.taskTemplate.containerSpec?.image = "bb:2" }
         #expect(plan.steps.map(\.action) == [.replace, .replace, .replace])
     }
@@ -147,7 +147,7 @@ import Testing
     @Test(arguments: [(2, 0), (3, 1), (5, 1)]) func canariesForAllReplicasAreWarnedOf(canaries: Int, warnings: Int)
         throws
     {
-        let web = try UpdatedService(labels: [UpdateLabel.canary: "\(canaries)"])
+        let web = try UpdatedService(labels: [Label.canary.name: "\(canaries)"])
         let plan = try plan(web) { $0.taskTemplate.containerSpec?.image = "bb:2" }
         #expect(plan.warnings.count { $0.contains("does not wait for 'clusterctl service promote'") } == warnings)
     }

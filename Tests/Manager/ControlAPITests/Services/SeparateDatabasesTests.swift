@@ -30,7 +30,7 @@ struct SeparateDatabasesTests {
         var scaled = spec(replicas: 1)
         scaled.labels = ["martlet.scale.max": "4"]
         #expect(SeparateDatabases.hazard(of: scaled, after: spec(replicas: 1))?.hasPrefix("db gets up to 4") == true)
-        scaled.labels?[SeparateDatabases.label] = "true"
+        scaled.labels?[Label.replicatedData.name] = "true"
         #expect(SeparateDatabases.hazard(of: scaled, after: spec(replicas: 1)) == nil)
     }
 

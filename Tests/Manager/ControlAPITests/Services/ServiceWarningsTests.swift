@@ -26,7 +26,7 @@ import Testing
 
     @Test func settingsThatWorkGetNoWarning() {
         var labels = Dictionary(uniqueKeysWithValues: ServiceWarnings.knownLabels.map { ($0, "1") })
-        labels[UpdateLabel.strategy] = "blue-green"
+        labels[Label.updateStrategy.name] = "blue-green"
         labels["martlet.allow.from"] = "proxy"
         (labels["martlet.stack.replicas"], labels["team"]) = ("3", "shop")
         #expect(warnings(labels, spread: "node.labels.zone") == [])
@@ -45,7 +45,7 @@ import Testing
                 "spreading over 'zone' has no effect, because nodes have no such property. Did you mean 'node.labels.zone'?"
             ])
         #expect(
-            warnings([ScheduleLabel.timeZone: "UTC"]) == [
+            warnings([Label.scheduleTimeZone.name: "UTC"]) == [
                 "the label martlet.schedule.timezone has no effect without a schedule. Add --schedule or the label martlet.schedule"
             ])
     }

@@ -1,6 +1,5 @@
 import DockerAPI
 import Model
-import NetworkPolicy
 import Platform
 import Store
 import TestSupport
@@ -30,11 +29,7 @@ import Testing
         return world
     }
 
-    @Test func labelsThatAreMadeOfPartsHaveARow() {
-        #expect((ScaleLabel.all + PolicyLabels.names).filter { SettingTable.labels[$0] == nil } == [])
-    }
-
-    @Test(arguments: [BackupLabel.command, BackupLabel.check, BackupLabel.load])
+    @Test(arguments: [Label.backupCommand.name, Label.backupCheck.name, Label.backupLoad.name])
     func teamCannotSetACommandForAServiceThatReachesItsNode(label: String) throws {
         var world = try cluster()
         try world.route("agent", nil, as: "red", labels: ["note": "harmless"])
@@ -46,7 +41,7 @@ import Testing
     @Test(arguments: DiscoveryLabel.grants.map(\.label))
     func teamCannotGrantDiscoveryPermissionsThatItLacks(label: String) throws {
         var world = try World.withTeamsAndDomains()
-        let plain = [DiscoveryLabel.enable: "true"]
+        let plain = [Label.discovery.name: "true"]
         let granted = plain.merging([label: "shared*"]) { $1 }
         try world.route("own", nil, as: "red", labels: plain)
         let refusal = #expect(throws: Refusal.self) { try world.route("own", nil, as: "red", labels: granted) }
@@ -63,8 +58,8 @@ import Testing
     }
 
     @Test(arguments: [
-        ([DiscoveryLabel.enable: "yes"], "true or false"), (["martlet.discovery.keys.read": "a"], "no effect alone"),
-        ([DiscoveryLabel.enable: "true", StackLabel.name: "shop/a"], "without a slash"),
+        ([Label.discovery.name: "yes"], "true or false"), (["martlet.discovery.keys.read": "a"], "no effect alone"),
+        ([Label.discovery.name: "true", StackLabel.name: "shop/a"], "without a slash"),
     ])
     func discoveryLabelsThatCannotWorkAreRefused(labels: [String: String], words: String) throws {
         var world = try World.withTeamsAndDomains()
@@ -79,7 +74,7 @@ import Testing
             let volumes = world.snapshot.volumes(named: "data")
             return Array(BackupCommands(of: volumes, MountingServices(world.snapshot)).byContainer.values)
         }
-        try world.change(Service.self, "agent") { $0.spec.labels?[BackupLabel.command] = "id" }
+        try world.change(Service.self, "agent") { $0.spec.labels?[Label.backupCommand.name] = "id" }
         #expect(commands() == ["id"])
         try world.change(Service.self, "agent") { $0.spec.taskTemplate.containerSpec?.mounts?.removeFirst() }
         #expect(commands() == [])
@@ -87,10 +82,12 @@ import Testing
 
     @Test func onlyAnAdministratorGivesABackupCommandMoreTime() throws {
         var world = try cluster()
-        try world.route("own", nil, as: "red", labels: [BackupLabel.timeout: "30m"])
-        #expect(throws: Refusal.self) { try world.route("own", nil, as: "red", labels: [BackupLabel.timeout: "31m"]) }
-        #expect(throws: Refusal.self) { try world.route("own", nil, labels: [BackupLabel.timeout: "7h"]) }
-        try world.route("own", nil, labels: [BackupLabel.timeout: "6h"])
+        try world.route("own", nil, as: "red", labels: [Label.backupTimeout.name: "30m"])
+        #expect(throws: Refusal.self) {
+            try world.route("own", nil, as: "red", labels: [Label.backupTimeout.name: "31m"])
+        }
+        #expect(throws: Refusal.self) { try world.route("own", nil, labels: [Label.backupTimeout.name: "7h"]) }
+        try world.route("own", nil, labels: [Label.backupTimeout.name: "6h"])
     }
 
     @Test func administratorsSecretNeedsTheConfirmationOfLabelsThatATeamHasChosen() throws {

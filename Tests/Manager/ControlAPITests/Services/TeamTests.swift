@@ -163,7 +163,7 @@ import Testing
     private func fullCluster() throws -> World {
         var world = try cluster(nodes: 1)
         for team in ["red", "blue"] {
-            try world.write("\(team)batch", as: team, labels: [PlacementLabels.priority: "10"], memory: 4)
+            try world.write("\(team)batch", as: team, labels: [Label.priority.name: "10"], memory: 4)
         }
         try world.settle()
         return world
@@ -177,14 +177,14 @@ import Testing
         try world.write("web", as: nil, labels: ["note": "scaled"])
         try world.settle()
         #expect(world.running("bluebatch").count == 1)
-        try world.write("web", as: nil, labels: [PlacementLabels.priority: "80"])
+        try world.write("web", as: nil, labels: [Label.priority.name: "80"])
         try world.settle()
         #expect(world.running("bluebatch").isEmpty)
     }
 
     @Test func teamDisplacesNobodyThroughAnAdministratorsService() throws {
         var world = try fullCluster()
-        try world.write("web", as: nil, labels: ["team": "red", PlacementLabels.priority: "80"], memory: 4) {
+        try world.write("web", as: nil, labels: ["team": "red", Label.priority.name: "80"], memory: 4) {
             $0.mode = .replicated(0)
         }
         try world.write("web", as: "red") { $0.mode = .replicated(2) }
@@ -209,7 +209,7 @@ import Testing
 
     @Test func teamCannotKeepAnotherTeamsTasksFromANode() throws {
         var world = try cluster(nodes: 1)
-        try world.write("squatter", as: "red", labels: [PlacementLabels.apart: "web"])
+        try world.write("squatter", as: "red", labels: [Label.placeApart.name: "web"])
         try world.settle()
         try world.write("web", as: "blue")
         try world.settle()
@@ -223,7 +223,7 @@ import Testing
         let labels = Self.shop.merging(Self.red) { $1 }
         try world.write("db", as: "blue")
         try world.write("shop_db", as: writer, labels: labels)
-        try world.write("shop_proxy", as: writer, labels: labels.merging([GroupLabels.besideLabel: "db"]) { $1 })
+        try world.write("shop_proxy", as: writer, labels: labels.merging([Label.group.name: "db"]) { $1 })
         try world.settle()
         #expect(world.running("shop_proxy").count == 1)
         try world.remove("shop_db")
@@ -236,7 +236,7 @@ import Testing
     @Test func sidecarDoesNotJoinAnotherTeamThatTakesTheName() throws {
         var world = try cluster()
         try world.write("db", as: "red")
-        try world.write("proxy", as: "red", labels: [GroupLabels.besideLabel: "db"])
+        try world.write("proxy", as: "red", labels: [Label.group.name: "db"])
         try world.settle()
         try world.remove("db")
         try world.write("db", as: "blue")
@@ -247,7 +247,7 @@ import Testing
     /// A stack creates the steps of `pre_start` before their service.
     @Test(arguments: ["red", "blue"]) func initTaskMayComeFirstAndRunsOnlyForItsTeam(owner: String) throws {
         var world = try cluster()
-        try world.write("migrate", as: "red", labels: [GroupLabels.beforeLabel: "db"])
+        try world.write("migrate", as: "red", labels: [Label.initOf.name: "db"])
         try world.write("db", as: owner)
         try world.settle()
         #expect(world.snapshot.tasks(ofService: "migrate").isEmpty == (owner == "blue"))

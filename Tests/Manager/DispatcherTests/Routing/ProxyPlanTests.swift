@@ -45,7 +45,7 @@ import Testing
 
     @Test func canaryIsMarkedAndGetsNoRequestsFromTheStartOfItsRollback() throws {
         var world = try World(seed: 30, nodes: 2)
-        let labels = [UpdateLabel.canary: "1"]
+        let labels = [Label.canary.name: "1"]
         try world.route("web", "a.test:80", labels: labels)
         try world.settle()
         try world.route("web", "a.test:80", labels: labels) { $0.taskTemplate.containerSpec?.image = "bb:2" }

@@ -36,7 +36,7 @@ import Testing
         let port = { PortConfig(transport: .tcp, targetPort: 80, publishedPort: $0, publishMode: .ingress) }
         try await cluster.change(Service.self, "web") { service in
             service.endpoint.ports = [port(5432), port(8080)]
-            service.spec.labels = [PortAddresses.localLabel: "5432"]
+            service.spec.labels = [Label.localPorts.name: "5432"]
         }
         let plan = AssignmentPlan(cluster.snapshot)
         var agent = Agent("n1")
@@ -50,7 +50,7 @@ import Testing
         let port = { PortConfig(transport: .tcp, targetPort: 80, publishedPort: $0, publishMode: .ingress) }
         try await cluster.change(Service.self, "web") { service in
             service.endpoint.ports = [port(5432), port(8080)]
-            service.spec.labels = [PortAddresses.label: "192.0.2.1:5432"]
+            service.spec.labels = [Label.portAddresses.name: "192.0.2.1:5432"]
         }
         let plan = AssignmentPlan(cluster.snapshot)
         var agent = Agent("n1")

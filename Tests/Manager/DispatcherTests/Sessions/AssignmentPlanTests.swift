@@ -123,7 +123,7 @@ import Testing
         let plain = try #require(before.assignment(of: "n2").networks.publishedPorts.first)
         #expect(plain.keepsClientAddress == nil && plain.isSpread == nil)
         try await cluster.change(Cluster.self, "cluster") { $0.keepsClientAddresses = true }
-        try await cluster.change(Service.self, "web") { $0.spec.labels = [ServiceSpec.spreadLabel: "true"] }
+        try await cluster.change(Service.self, "web") { $0.spec.labels = [Label.spreadPorts.name: "true"] }
         let after = AssignmentPlan(cluster.snapshot, after: before)
         #expect(after.nodesWithOtherNetworks(than: before) == .all)
         let port = try #require(after.assignment(of: "n2").networks.publishedPorts.first)

@@ -24,7 +24,7 @@ import Testing
         let (_, feed) = cluster.store.watch()
         defer { feed.cancel() }
         for (labels, expected) in [
-            (["team": "shop"], ConcernedNodes.none), ([PortAddresses.localLabel: "5432"], .all), ([:], .all),
+            (["team": "shop"], ConcernedNodes.none), ([Label.localPorts.name: "5432"], .all), ([:], .all),
         ] {
             try await cluster.change(Service.self, "web") { $0.spec.labels = labels }
             var concerned = ConcernedNodes.none

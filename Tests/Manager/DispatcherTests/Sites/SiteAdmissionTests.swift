@@ -108,9 +108,9 @@ import Testing
         let cluster = try await cluster()
         try await admit(joiner("near", at: "10.0.0.2"), beside: "first", to: cluster)
         #expect(!cluster.snapshot.mayNeedTunnels)
-        try await cluster.change(Node.self, "near") { $0.spec.labels = [Node.siteLabel: "east"] }
+        try await cluster.change(Node.self, "near") { $0.spec.labels = [Label.site.name: "east"] }
         #expect(admission(to: cluster).sites?.members.count == 2)
-        try await cluster.change(Node.self, "first") { $0.spec.labels = [Node.siteLabel: "east"] }
+        try await cluster.change(Node.self, "first") { $0.spec.labels = [Label.site.name: "east"] }
         #expect(!cluster.snapshot.mayNeedTunnels)
         try await admit(joiner("far", at: "198.51.100.2"), beside: nil, to: cluster)
         try await cluster.write { for id in ["first", "near"] { $0.delete(Node.self, id) } }

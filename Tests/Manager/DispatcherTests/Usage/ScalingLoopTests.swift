@@ -107,9 +107,9 @@ import Testing
         try world.settle()
         let before = Set(world.running("web").map(\.id))
         for metric in ["http://:80/#x", nil] {
-            try world.change(Service.self, "web") { $0.spec.labels = metric.map { [ScaleMetric.label: $0] } }
+            try world.change(Service.self, "web") { $0.spec.labels = metric.map { [Label.scaleMetric.name: $0] } }
             try world.settle()
-            #expect(world.running("web").map { $0.labels?[ScaleMetric.label] } == [metric, metric, metric])
+            #expect(world.running("web").map { $0.labels?[Label.scaleMetric.name] } == [metric, metric, metric])
         }
         #expect(Set(world.running("web").map(\.id)) == before && before.count == 3)
     }

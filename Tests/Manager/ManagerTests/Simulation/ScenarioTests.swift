@@ -207,7 +207,7 @@ import Testing
         mode: ServiceMode
     ) throws {
         var world = try world(mode)
-        try world.add("db", mode: .global, labels: [PlacementLabels.lostNode: "wait"])
+        try world.add("db", mode: .global, labels: [Label.lostNode.name: "wait"])
         try world.add("old", mode: .global)
         try world.settle()
         let lost = try #require(world.running("web").first)
@@ -245,7 +245,7 @@ import Testing
     /// Its locks end with its record, also if its service is removed.
     @Test func taskWithTheDiscoveryAPIIsKeptUntilItsLostNodeIsRemoved() throws {
         var world = try World(seed: 7, nodes: 3)
-        for name in ["db", "old"] { try world.add(name, mode: .global, labels: [DiscoveryLabel.enable: "true"]) }
+        for name in ["db", "old"] { try world.add(name, mode: .global, labels: [Label.discovery.name: "true"]) }
         try world.settle()
         let kept: [ClusterTask] = (world.running("db") + world.running("old")).filter { $0.nodeID == "node1" }
         try world.stop("node1")

@@ -101,7 +101,7 @@ import Testing
     }
 
     private static let strategies = [
-        [:], [:], [UpdateLabel.canary: "1"], [UpdateLabel.canary: "2"], [UpdateLabel.strategy: "blue-green"],
+        [:], [:], [Label.canary.name: "1"], [Label.canary.name: "2"], [Label.updateStrategy.name: "blue-green"],
     ]
 
     /// Where there is something to promote.

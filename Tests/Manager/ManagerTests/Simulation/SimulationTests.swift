@@ -237,7 +237,7 @@ import Testing
             let availability: NodeAvailability = world.random.chance(50) ? .drain : .active
             try world.change(Node.self, id) { node in
                 node.spec.availability = availability
-                node.spec.labels = step % 3 == 0 ? [VolumeLabel.stopsAll: "true"] : nil
+                node.spec.labels = step % 3 == 0 ? [Label.drainStopsAll.name: "true"] : nil
             }
         case 8: world.failures = world.random.chance(50) ? 0 : 10
         case 9 where existing.count > 2:

@@ -129,7 +129,7 @@ struct AlertLimitTests {
                 var bytes = Array((limit.defaultValue + "9").utf8)
                 bytes[random.below(bytes.count)] = random.pick(Array("-+.e09%dms x\n\0".utf8)) ?? 0
                 let value = String(decoding: bytes.dropLast(random.below(2)), as: UTF8.self)
-                let limits = cluster.with([AlertLimits.labelPrefix + limit.name: value])
+                let limits = cluster.with([Label.alerts.prefix + limit.name: value])
                 if limits.given(limit) == value { accepted += 1 }
                 switch limit.unit {
                 case .duration(let seconds): #expect(seconds.contains(limits.duration(limit).components.seconds))

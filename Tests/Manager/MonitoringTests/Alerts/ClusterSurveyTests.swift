@@ -15,7 +15,7 @@ struct ClusterSurveyTests {
         try cluster.world.add("db", replicas: 2) { $0.taskTemplate.containerSpec?.image = "postgres:17" }
         try cluster.run(seconds: 20)
         #expect(cluster.list() == ["warning volume-problem db"])
-        try cluster.world.change(Service.self, "db") { $0.spec.labels = [SeparateDatabases.label: "true"] }
+        try cluster.world.change(Service.self, "db") { $0.spec.labels = [Label.replicatedData.name: "true"] }
         try cluster.run(seconds: 120)
         #expect(cluster.list() == [])
     }

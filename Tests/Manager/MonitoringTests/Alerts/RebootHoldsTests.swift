@@ -21,7 +21,9 @@ struct RebootHoldsTests {
         try cluster.world.change(Node.self, "node2") { node in
             node.isShuttingDown = true
             node.problem = "its host was told to shut down"
-            if byCommand { (node.spec.availability, node.spec.labels) = (.drain, [Node.rebootLabel: "active"]) }
+            if byCommand {
+                (node.spec.availability, node.spec.labels) = (.drain, [Label.availabilityAfterReboot.name: "active"])
+            }
         }
         try cluster.run(seconds: 20)
         try #require(cluster.world.running("db").isEmpty)

@@ -87,6 +87,12 @@ import Testing
     func wrongLabelsAreRefused(labels: [String: String]) {
         var spec = ServiceSpec(name: "a", taskTemplate: TaskSpec(containerSpec: ContainerSpec(image: "bb:1")))
         spec.labels = Dictionary(uniqueKeysWithValues: labels.map { ("martlet.metrics.\($0)", $1) })
-        #expect(throws: Refusal.self) { try MetricsPage(spec) }
+        if labels["port"] == nil {
+            #expect(throws: Refusal.self) { try MetricsPage(spec) }
+        } else {
+            #expect(
+                Label.mistake(in: spec.labels)?.contains(labels["path"] == nil ? "must be a port" : "must be a path")
+                    == true)
+        }
     }
 }

@@ -27,7 +27,7 @@ struct CSISimulation {
         spec.accessMode = .init(scope: scope, sharing: sharing, fileSystem: .init())
         let volume = CSIVolume(id: "volume", CSIVolumeRequest(name: "data", driver: "disks", spec: spec), at: world.now)
         try world.commit { try $0.put(volume) }
-        try world.add("plugin", labels: [CSILabel.plugin: "disks"]) {
+        try world.add("plugin", labels: [Label.csiPlugin.name: "disks"]) {
             $0.mode = .global
             $0.taskTemplate.containerSpec?.capabilityAdd = ["CAP_SYS_ADMIN"]
         }

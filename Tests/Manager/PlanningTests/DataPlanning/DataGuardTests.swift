@@ -23,7 +23,7 @@ struct DataGuardTests {
     private func add(_ name: String, _ second: Second, to test: inout FolderWorld) throws {
         var labels = second.labels
         labels[StackLabel.name] = second.stack
-        labels[ServiceSpec.stackNotePrefix + "hash"] = second.stack
+        labels[Label.stackNotes.prefix + "hash"] = second.stack
         let placement = second.node.map { Placement(constraints: ["node.hostname==\($0)"]) }
         try test.world.add(name, labels: labels, placement: placement) {
             $0.taskTemplate.containerSpec = ContainerSpec(image: second.image)
@@ -61,7 +61,7 @@ struct DataGuardTests {
         (Second(stack: "shop", image: "wal-g:3"), false), (Second(image: "files:1", mount: "/srv/db:/srv"), false),
         (Second(mount: "/srv/db:/var/lib/postgresql/data:ro"), false), (Second(node: "node3"), false),
         (Second(mount: "/srv/db/other:/var/lib/postgresql/data"), false),
-        (Second(labels: [VolumeLabel.allowsOverlap: "true"]), false),
+        (Second(labels: [Label.shareVolumes.name: "true"]), false),
     ]) func secondServerOnTheFolderOfADatabaseIsRefused(second: Second, isRefused: Bool) throws {
         var test = try running()
         var message: String?
@@ -133,8 +133,8 @@ struct DataGuardTests {
         try test.world.updateService("shop_db") { $0.isStopped = true }
         try test.settle()
         #expect(throws: Refusal.self) { try add("second", Second(), to: &test) }
-        try add("second", Second(labels: [VolumeLabel.allowsOverlap: "true"]), to: &test)
-        try test.world.change(Service.self, "second") { $0.spec.labels?[VolumeLabel.allowsOverlap] = nil }
+        try add("second", Second(labels: [Label.shareVolumes.name: "true"]), to: &test)
+        try test.world.change(Service.self, "second") { $0.spec.labels?[Label.shareVolumes.name] = nil }
         try update("second", in: &test) { $0.taskTemplate.containerSpec?.image = "postgres:17.1" }
     }
 
@@ -168,7 +168,7 @@ struct DataGuardTests {
         #expect(
             VolumeCheck(service: former, former: former, snapshot: world.snapshot).notes(after: world.snapshot) == [])
         var changed = former
-        changed.spec.labels?[PlacementLabels.lostNode] = "replace"
+        changed.spec.labels?[Label.lostNode.name] = "replace"
         let warnings = DataGuard(service: changed, former: former, snapshot: world.snapshot).warnings
         #expect(warnings.map { $0.contains("db.1 starts without data when node2 is drained") } == [true])
     }

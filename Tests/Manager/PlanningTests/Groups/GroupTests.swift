@@ -169,7 +169,7 @@ import Testing
 
     @Test(arguments: ["stop-first", "start-first"], [true, false])
     func aMemberIsUpdatedAfterABlueGreenUpdateOfItsMainService(order: String, isRolledBack: Bool) throws {
-        var web = try UpdatedService(.replicated(2), labels: [UpdateLabel.strategy: "blue-green"])
+        var web = try UpdatedService(.replicated(2), labels: [Label.updateStrategy.name: "blue-green"])
         try create("proxy", labels: ["martlet.group": "web"], in: &web.world) {
             $0.updateConfig = UpdateConfig(order: order)
         }

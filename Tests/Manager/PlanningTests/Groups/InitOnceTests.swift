@@ -22,7 +22,7 @@ import Testing
     @Test func aMainServiceThatIsRemovedAndCreatedAgainGetsItsOwnRun() throws {
         var world = try World(seed: 3, nodes: 2)
         world.finite = ["migrate"]
-        let labels = [GroupLabels.beforeLabel: "web", GroupLabels.onceLabel: "true"]
+        let labels = [Label.initOf.name: "web", Label.initOnce.name: "true"]
         try create("migrate", id: "migrate", labels: labels, in: &world)
         try create("web", id: "first", in: &world)
         let first = try #require(world.snapshot.get(Service.self, "first"))

@@ -65,14 +65,14 @@ import Testing
 
     @Test func aStoppedServiceKeepsOnlyItsFinishedTasks() async throws {
         let snapshot = try await plan(
-            label: (LifetimeLabel.stopped, "true"),
+            label: (Label.stopped.name, "true"),
             tasks: [(.running, .running), (.ready, .ready), (.complete, .shutdown)])
         #expect(snapshot.tasks(ofService: "web").map(\.desiredState) == [.remove, .remove, .shutdown])
     }
 
     @Test(arguments: [(LifetimeLabel.held, TaskState.ready), ("started", .running)])
     func aCommandStartsOnlyWhenItsClientSaysSo(value: String, desired: TaskState) async throws {
-        let snapshot = try await plan(label: (LifetimeLabel.command, value), tasks: [(.ready, .ready)])
+        let snapshot = try await plan(label: (Label.command.name, value), tasks: [(.ready, .ready)])
         #expect(snapshot.tasks(ofService: "web").map(\.desiredState) == [desired])
     }
 
@@ -85,7 +85,7 @@ import Testing
     func aCommandWithoutItsClientIsRemovedUnlessItRuns(value: String, state: TaskState, seconds: Int, stays: Bool)
         async throws
     {
-        let snapshot = try await plan(label: (LifetimeLabel.command, value), tasks: [(state, .ready)], after: seconds)
+        let snapshot = try await plan(label: (Label.command.name, value), tasks: [(state, .ready)], after: seconds)
         #expect(snapshot.has(Service.self, "web") == stays)
     }
 }

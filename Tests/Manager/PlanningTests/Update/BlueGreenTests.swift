@@ -13,7 +13,7 @@ import Testing
 
     private func web(_ mode: ServiceMode = .replicated(3), action: String? = nil) throws -> UpdatedService {
         try UpdatedService(
-            mode, labels: [UpdateLabel.strategy: "blue-green"], update: UpdateConfig(failureAction: action))
+            mode, labels: [Label.updateStrategy.name: "blue-green"], update: UpdateConfig(failureAction: action))
     }
 
     /// Every state of the cluster has either all tasks of one version answer or all of the other.

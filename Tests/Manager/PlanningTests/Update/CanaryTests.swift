@@ -11,7 +11,7 @@ import Testing
 @Suite(.timeLimit(.minutes(10)), .besideOthers) struct CanaryTests {
     private func web(_ canaries: Int = 1, replicas: UInt64 = 3, action: String? = nil) throws -> UpdatedService {
         try UpdatedService(
-            .replicated(replicas), labels: [UpdateLabel.canary: "\(canaries)"],
+            .replicated(replicas), labels: [Label.canary.name: "\(canaries)"],
             update: UpdateConfig(parallelism: 1, failureAction: action))
     }
 
@@ -80,7 +80,7 @@ import Testing
 
     @Test(arguments: [ServiceMode.replicated(2), .global])
     func theOnlyTaskBesideACanaryIsFollowedByItsOwnVersion(mode: ServiceMode) throws {
-        var web = try UpdatedService(mode, labels: [UpdateLabel.canary: "1"], nodes: 2)
+        var web = try UpdatedService(mode, labels: [Label.canary.name: "1"], nodes: 2)
         try web.deploy("bb:2")
         try web.world.settle()
         try web.fail(web.tasks("bb:1").first)
@@ -181,7 +181,7 @@ import Testing
     }
 
     @Test func aGlobalServiceHasCanariesToo() throws {
-        var web = try UpdatedService(.global, labels: [UpdateLabel.canary: "1"])
+        var web = try UpdatedService(.global, labels: [Label.canary.name: "1"])
         try web.deploy("bb:2")
         try web.world.settle()
         #expect(web.images == ["bb:1", "bb:1", "bb:2"] && web.state == "paused")

@@ -8,7 +8,7 @@ import Testing
 /// Which version a new task has while a staged update leaves the former one up.
 @Suite(.timeLimit(.minutes(10)), .besideOthers) struct FormerVersionTests {
     @Test func aBlueGreenUpdateWithMoreReplicasDuringStandbyMovesRequestsAtOnce() throws {
-        var web = try UpdatedService(.replicated(2), labels: [UpdateLabel.strategy: "blue-green"])
+        var web = try UpdatedService(.replicated(2), labels: [Label.updateStrategy.name: "blue-green"])
         try web.deploy("bb:2")
         try web.world.settle()
         try web.deploy("bb:3")

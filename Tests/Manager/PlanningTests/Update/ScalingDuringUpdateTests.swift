@@ -48,7 +48,7 @@ import Testing
 
     @Test(arguments: [0, 1] as [UInt64], [true, false])
     func scalingDownAndUpPromotesNoCanary(low: UInt64, isWaiting: Bool) throws {
-        var web = try UpdatedService(labels: [UpdateLabel.canary: "1"])
+        var web = try UpdatedService(labels: [Label.canary.name: "1"])
         try web.deploy("bb:2")
         try web.until("the canary") { isWaiting ? $0.state == "paused" : !$0.tasks("bb:2").isEmpty }
         try web.scale(to: low)
@@ -64,7 +64,7 @@ import Testing
     }
 
     @Test func aCanaryThatFailsAfterScalingStillRollsBack() throws {
-        var web = try UpdatedService(labels: [UpdateLabel.canary: "1"], update: UpdateConfig(failureAction: "rollback"))
+        var web = try UpdatedService(labels: [Label.canary.name: "1"], update: UpdateConfig(failureAction: "rollback"))
         try web.deploy("bb:2")
         try web.world.settle()
         try web.scale(to: 4)
@@ -76,10 +76,10 @@ import Testing
     }
 
     @Test(arguments: ["0", "3"]) func anotherNumberOfCanariesEndsTheWait(canaries: String) throws {
-        var web = try UpdatedService(labels: [UpdateLabel.canary: "1"])
+        var web = try UpdatedService(labels: [Label.canary.name: "1"])
         try web.deploy("bb:2")
         try web.world.settle()
-        try web.update { $0.labels?[UpdateLabel.canary] = canaries }
+        try web.update { $0.labels?[Label.canary.name] = canaries }
         try web.world.settle()
         #expect(web.state == "completed" && web.images == ["bb:2", "bb:2", "bb:2"])
     }

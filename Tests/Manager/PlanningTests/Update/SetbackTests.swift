@@ -60,14 +60,14 @@ import Testing
 
     @Test func aFailingCanaryKeepsTheVersionFromOtherSlots() throws {
         var web = try broken(
-            UpdateConfig(failureAction: "continue", order: "start-first"), labels: [UpdateLabel.canary: "1"])
+            UpdateConfig(failureAction: "continue", order: "start-first"), labels: [Label.canary.name: "1"])
         try web.until("the pause") { $0.state == "paused" }
         #expect(triedSlots(web) == [1] && web.images == ["bb:1", "bb:1", "bb:1"])
         #expect(try web.service.updateStatus?.awaitsPromotion != true)
     }
 
     @Test func aBlueGreenUpdateThatKeepsFailingPauses() throws {
-        var web = try broken(UpdateConfig(failureAction: "continue"), labels: [UpdateLabel.strategy: "blue-green"])
+        var web = try broken(UpdateConfig(failureAction: "continue"), labels: [Label.updateStrategy.name: "blue-green"])
         try web.until("the pause") { $0.state == "paused" }
         #expect(web.answering == ["bb:1", "bb:1", "bb:1"])
     }

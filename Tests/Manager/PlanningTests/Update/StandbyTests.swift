@@ -9,7 +9,7 @@ import Testing
 /// How long the former tasks stay after a blue-green update.
 @Suite(.timeLimit(.minutes(10)), .besideOthers) struct StandbyTests {
     @Test func aLeaderWhoseClockWasAheadDoesNotProlongTheStandby() throws {
-        var web = try UpdatedService(.replicated(2), labels: [UpdateLabel.strategy: "blue-green"])
+        var web = try UpdatedService(.replicated(2), labels: [Label.updateStrategy.name: "blue-green"])
         try web.deploy("bb:2")
         try web.world.settle()
         let end = web.world.now + .seconds(86_400)

@@ -44,7 +44,7 @@ import Testing
 
     @Test func aSidecarRestartsBesideItsTaskOnADrainedNode() throws {
         var world = try World.withDatabase()
-        try world.add("backup", labels: [GroupLabels.besideLabel: "db"])
+        try world.add("backup", labels: [Label.group.name: "db"])
         try world.settle()
         try world.set("node2", .drain)
         try world.fail("backup")
@@ -54,7 +54,7 @@ import Testing
     @Test(arguments: [true, false]) func aTaskThatWasStoppedWithItsNodeStartsThereAgain(isShutdown: Bool) throws {
         var world = try World.withDatabase()
         try world.change(Node.self, "node2") { node in
-            if isShutdown { node.isShuttingDown = true } else { node.spec.labels = [VolumeLabel.stopsAll: "true"] }
+            if isShutdown { node.isShuttingDown = true } else { node.spec.labels = [Label.drainStopsAll.name: "true"] }
             if !isShutdown { node.spec.availability = .drain }
         }
         try world.settle()
@@ -84,7 +84,7 @@ import Testing
     }
 
     @Test func aCacheMovesWhenItsNodeIsDrained() throws {
-        var world = try World.withDatabase(labels: [PlacementLabels.lostNode: "replace"])
+        var world = try World.withDatabase(labels: [Label.lostNode.name: "replace"])
         try world.fail("db")
         #expect(world.nodes("db") == ["node2"])
         try world.set("node2", .drain)
@@ -196,8 +196,8 @@ import Testing
 
     @Test(arguments: [false, true], [false, true])
     func anUpdateRunsTwoTasksOnAVolumeOnlyIfALabelAllowsIt(isBlueGreen: Bool, isAllowed: Bool) throws {
-        var labels = isBlueGreen ? [UpdateLabel.strategy: "blue-green"] : [:]
-        labels[VolumeLabel.allowsOverlap] = isAllowed ? "true" : nil
+        var labels = isBlueGreen ? [Label.updateStrategy.name: "blue-green"] : [:]
+        labels[Label.shareVolumes.name] = isAllowed ? "true" : nil
         var world = try World.withDatabase(labels: labels) {
             if !isBlueGreen { $0.updateConfig = UpdateConfig(order: "start-first") }
         }
@@ -219,10 +219,10 @@ import Testing
 
     @Test(arguments: [false, true]) func anUpdateDoesNotRunTwoSidecarsOnOneVolume(isBlueGreen: Bool) throws {
         var world = try World(seed: 3, nodes: 3)
-        try world.add("app", labels: isBlueGreen ? [UpdateLabel.strategy: "blue-green"] : nil) {
+        try world.add("app", labels: isBlueGreen ? [Label.updateStrategy.name: "blue-green"] : nil) {
             $0.updateConfig = UpdateConfig(order: "start-first")
         }
-        try world.deploy("db", volumes: ["data"], labels: [GroupLabels.besideLabel: "app"])
+        try world.deploy("db", volumes: ["data"], labels: [Label.group.name: "app"])
         let home = world.nodes("db")
         try world.updateService("app") { $0.taskTemplate.containerSpec?.image = "bb:2" }
         for _ in 0..<100 {

@@ -81,7 +81,7 @@ struct DataChangeTests {
 
     @Test func oneTimeCommandIsNoUserOfTheData() throws {
         var test = try running(with: "old")
-        try test.add("db-run", ["old:/data"], labels: [LifetimeLabel.command: "true"], on: "node2")
+        try test.add("db-run", ["old:/data"], labels: [Label.command.name: "true"], on: "node2")
         try test.settle()
         try #require(test.world.nodes("db-run") == ["node2"])
         #expect(test.world.snapshot.volume("old", on: "node2")?.uses?.map(\.slot) == ["db.1"])
@@ -113,7 +113,7 @@ struct DataChangeTests {
         #expect(throws: Refusal.self) {
             try DataGuard(service: service, former: nil, snapshot: test.world.snapshot).check()
         }
-        service.spec.labels?[PlacementLabels.lostNode] = "replace"
+        service.spec.labels?[Label.lostNode.name] = "replace"
         try DataGuard(service: service, former: nil, snapshot: test.world.snapshot).check()
     }
 

@@ -369,7 +369,7 @@ struct DatabaseSuccessionTests {
 
     @Test(arguments: [false, true]) func oldServerStopsFirstOnceItsNodeReportsTheSameFiles(isBlueGreen: Bool) throws {
         var world = try World(seed: 3, nodes: 1)
-        try world.add("db", labels: isBlueGreen ? [UpdateLabel.strategy: "blue-green"] : [:]) {
+        try world.add("db", labels: isBlueGreen ? [Label.updateStrategy.name: "blue-green"] : [:]) {
             $0.updateConfig = UpdateConfig()
             $0.updateConfig?.order = "start-first"
         }

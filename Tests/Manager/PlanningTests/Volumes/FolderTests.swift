@@ -86,7 +86,7 @@ struct FolderTests {
     @Test func pathsInsideAFolderShareItsRecordAndItsNode() throws {
         var test = try FolderWorld()
         test.disks["node3"]?["/srv/app"] = .init(rows: 1)
-        let group = [VolumeLabel.group: "/srv/app"]
+        let group = [Label.volumeGroup.name: "/srv/app"]
         try test.add("web", ["/srv/app/public:/www:ro"], labels: group)
         try test.add("app", ["/srv/app:/app", "/srv/app/cache:/cache"], labels: group)
         try test.settle()

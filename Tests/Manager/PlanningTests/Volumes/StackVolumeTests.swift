@@ -71,7 +71,7 @@ import Testing
     @Test func theFirstServiceOfAGroupChoosesANodeThatSuitsAll() throws {
         var world = try World(seed: 3, nodes: 3)
         let labels = stack.merging([
-            VolumeLabel.group: "media,static", VolumeLabel.groupConstraints: "node.hostname==node3",
+            Label.volumeGroup.name: "media,static", Label.volumeConstraints.name: "node.hostname==node3",
         ]) { $1 }
         try world.deploy("web", volumes: ["static"], replicas: 2, labels: labels)
         try world.deploy("worker", volumes: ["media"], labels: labels)
@@ -92,7 +92,7 @@ import Testing
 
     @Test(arguments: [false, true]) func servicesThatShareAVolumeMoveTogether(isReleased: Bool) throws {
         var world = try World(seed: 3, nodes: 3)
-        let labels = stack.merging([VolumeLabel.group: "static"]) { $1 }
+        let labels = stack.merging([Label.volumeGroup.name: "static"]) { $1 }
         try world.deploy("app", volumes: ["static"], labels: labels)
         try world.deploy("web", volumes: ["static"], replicas: 2, labels: labels)
         let home = world.nodes("app")[0]
@@ -108,7 +108,7 @@ import Testing
 
     @Test func aReplicaThatWasScaledAwayJoinsTheSharersAfterTheyHaveMoved() throws {
         var world = try World(seed: 3, nodes: 3)
-        let labels = stack.merging([VolumeLabel.group: "static"]) { $1 }
+        let labels = stack.merging([Label.volumeGroup.name: "static"]) { $1 }
         try world.deploy("app", volumes: ["static"], labels: labels)
         try world.deploy("web", volumes: ["static"], replicas: 3, labels: labels)
         let other = world.nodes("app")[0] == "node1" ? "node2" : "node1"
@@ -122,7 +122,7 @@ import Testing
 
     @Test func aRenamedSingleReplicaJoinsItsSharersAlthoughAnUnusedCopyExists() throws {
         var world = try World(seed: 3, nodes: 3)
-        let labels = stack.merging([VolumeLabel.group: "static"]) { $1 }
+        let labels = stack.merging([Label.volumeGroup.name: "static"]) { $1 }
         try world.deploy("app", volumes: ["static"], labels: labels)
         try world.deploy("web", volumes: ["static"], replicas: 2, labels: labels)
         let home = world.nodes("app")[0]
@@ -147,7 +147,7 @@ import Testing
         let refusal = #expect(throws: Refusal.self) { try check(spec) }
         #expect(refusal?.description.hasPrefix("renamed and db would run the same program on the volume data") == true)
         var allowed = spec
-        allowed.labels?[VolumeLabel.allowsOverlap] = "true"
+        allowed.labels?[Label.shareVolumes.name] = "true"
         try check(allowed)
         spec.taskTemplate.containerSpec?.args = ["backup"]
         try check(spec)
@@ -184,13 +184,13 @@ import Testing
 
     @Test func replicasThatReplicateTheirDataGetNoWarning() throws {
         let world = try World(seed: 3, nodes: 3)
-        let replicated = check(mount("data"), replicas: 3, labels: [SeparateDatabases.label: "true"], in: world)
+        let replicated = check(mount("data"), replicas: 3, labels: [Label.replicatedData.name: "true"], in: world)
         #expect(replicated.notes(after: world.snapshot).isEmpty)
     }
 
     @Test(arguments: [true, false]) func shrinkingWarnsOfSeparateDataUnlessItIsReplicated(isReplicated: Bool) throws {
         var world = try World(seed: 3, nodes: 3)
-        let labels = stack.merging([SeparateDatabases.label: "\(isReplicated)"]) { $1 }
+        let labels = stack.merging([Label.replicatedData.name: "\(isReplicated)"]) { $1 }
         try world.deploy("db", volumes: ["data"], replicas: 3, labels: labels)
         try world.updateService("db") { $0.mode = .replicated(1) }
         let notes = check(mount("data"), labels: labels, in: world).notes(after: world.snapshot)

@@ -75,7 +75,7 @@ import Testing
             $0.spec.orchestration = ClusterSpec.Orchestration(taskHistoryRetentionLimit: 0)
         }
         try world.add(
-            "job", mode: .replicatedJob(total: 1, atOnce: 1), labels: [JobParameters.label: "DATE?"]
+            "job", mode: .replicatedJob(total: 1, atOnce: 1), labels: [Label.jobParameters.name: "DATE?"]
         ) { spec in
             spec.taskTemplate.containerSpec?.mounts = [Mount(type: .volume, source: "data", target: "/d")]
         }
@@ -102,7 +102,7 @@ import Testing
 
     @Test func aCacheWhoseNodeIsDownGoesElsewhereAndSaysSo() throws {
         var world = try world(
-            Mount(type: .volume, source: "data", target: "/d"), labels: [PlacementLabels.lostNode: "replace"])
+            Mount(type: .volume, source: "data", target: "/d"), labels: [Label.lostNode.name: "replace"])
         let home = try #require(world.running("db").first?.nodeID)
         world.machines[home]?.isUp = false
         try world.change(Node.self, home) { $0.status.state = .down }
@@ -143,7 +143,7 @@ import Testing
     @Test func aVersionBesideAnotherOneWaitsForRoomAtItsVolume() throws {
         var world = try World(seed: 3, nodes: 3)
         try world.add("db", memory: 5) { spec in
-            spec.labels = [UpdateLabel.strategy: "blue-green", VolumeLabel.allowsOverlap: "true"]
+            spec.labels = [Label.updateStrategy.name: "blue-green", Label.shareVolumes.name: "true"]
             spec.taskTemplate.containerSpec?.mounts = [Mount(type: .volume, source: "data", target: "/d")]
         }
         try world.settle()
@@ -166,7 +166,7 @@ import Testing
     @Test func aRunOfAJobWaitsForRoomAtItsVolume() throws {
         var world = try World(seed: 3, nodes: 3)
         try world.add(
-            "job", mode: .replicatedJob(total: 1, atOnce: 1), labels: [JobParameters.label: "DATE?"], memory: 5
+            "job", mode: .replicatedJob(total: 1, atOnce: 1), labels: [Label.jobParameters.name: "DATE?"], memory: 5
         ) { spec in
             spec.taskTemplate.containerSpec?.mounts = [Mount(type: .volume, source: "data", target: "/d")]
         }
@@ -221,7 +221,7 @@ import Testing
     func aTaskThatFollowsOnTheSameNodeWaitsForTheOneBefore(type: Mount.Kind, source: String) throws {
         var world = try World(seed: 3, nodes: 2)
         try world.add("db", placement: Placement(constraints: ["node.hostname==node1"])) { spec in
-            spec.labels = [PlacementLabels.lostNode: "replace"]
+            spec.labels = [Label.lostNode.name: "replace"]
             spec.taskTemplate.containerSpec?.mounts = [Mount(type: type, source: source, target: "/d")]
         }
         try world.settle()

@@ -206,7 +206,7 @@ import Testing
                 compose: lines.joined(separator: "\n"), settings: try await shop.engine.settings(of: "shop"))
             var release = try text.definition(of: "shop").release(prunes: true)
             let index = try #require(release.stack.services.firstIndex { $0.key == "web" })
-            release.stack.services[index].spec.labels?[Stack.sourcesLabel] = "1.2"
+            release.stack.services[index].spec.labels?[Label.sources.name] = "1.2"
             try await shop.send(release)
             let basis = try #require(try await shop.engine.basis(of: "shop"))
             #expect(shop.specs["shop_web"] == nil && basis.unfinishedBuild(for: "shop_web")?.sources == "1.2")
@@ -296,7 +296,7 @@ import Testing
         try await Shop.run { shop in
             try await shop.deploy(Self.second.dropLast())
             try await shop.users.update("shop_web") { spec in
-                spec.labels?[Stack.sourcesLabel] = "1.2"
+                spec.labels?[Label.sources.name] = "1.2"
                 spec.isStopped = true
             }
             let before = shop.specs

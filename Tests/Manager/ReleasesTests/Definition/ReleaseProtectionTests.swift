@@ -153,7 +153,7 @@ import Testing
         #expect(site.states == ["1 done", "2 failed"])
         let spec = try #require(site.services["shop_web"]?.spec)
         #expect(spec.endpointSpec?.ports?.map(\.publishedPort) == [2222])
-        #expect(spec.labels?[PortAddresses.label] == nil)
+        #expect(spec.labels?[Label.portAddresses.name] == nil)
     }
 
     @Test(arguments: [false, true])

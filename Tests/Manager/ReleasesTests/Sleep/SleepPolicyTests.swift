@@ -141,7 +141,7 @@ import Testing
 
     @Test func requestsWaitForADependencyWhoseNodeWasLostWhileItWasClosing() throws {
         var shop = try SleepingShop()
-        try shop.add("db", labels: [ServiceSleep.label: "60s", PlacementLabels.lostNode: "wait"]) {
+        try shop.add("db", labels: [Label.sleep.name: "60s", Label.lostNode.name: "wait"]) {
             $0.taskTemplate.resources = .init(reservations: Resources(nanoCPUs: nil, memoryBytes: 5 << 30))
         }
         for _ in 0..<200 where shop.phase("web") != .asleep { try shop.step() }
@@ -161,7 +161,7 @@ import Testing
     @Test func jobWakesOnlyItsDependenciesAndWaitsForThem() throws {
         var shop = try SleepingShop()
         shop.world.finite = ["job"]
-        try shop.add("job", labels: [ScheduleLabel.schedule: "*/4 * * * *"]) {
+        try shop.add("job", labels: [Label.schedule.name: "*/4 * * * *"]) {
             $0.mode?.replicated = nil
             $0.mode?.replicatedJob = .init(maxConcurrent: 1, totalCompletions: 1)
         }
@@ -205,7 +205,7 @@ import Testing
     @Test(arguments: 1...3 as ClosedRange<UInt64>) func routeIsOpenOnlyWhileAllServicesRun(seed: UInt64) throws {
         var shop = try SleepingShop(seed: seed)
         var random = SeededRandom(seed: seed)
-        try shop.add("db", labels: [ServiceSleep.label: "2s"])
+        try shop.add("db", labels: [Label.sleep.name: "2s"])
         try shop.run(seconds: 30)
         var phases: Set<ServiceSleep.Phase?> = []
         for _ in 0..<250 {
@@ -239,6 +239,6 @@ import Testing
 
     @Test(arguments: ["soon", "0s", "721h", "-1m", ""]) func wrongTimeIsRefused(text: String) throws {
         var shop = try SleepingShop()
-        #expect(throws: Refusal.self) { try shop.add("web", labels: [ServiceSleep.label: text]) }
+        #expect(throws: Refusal.self) { try shop.add("web", labels: [Label.sleep.name: text]) }
     }
 }

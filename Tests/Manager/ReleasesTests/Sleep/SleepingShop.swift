@@ -21,7 +21,7 @@ struct SleepingShop {
 
     init(seed: UInt64 = 60, nodes: Int = 2) throws {
         world = try World(seed: seed, nodes: nodes)
-        try add("db", labels: [ServiceSleep.label: "60s"]) {
+        try add("db", labels: [Label.sleep.name: "60s"]) {
             $0.taskTemplate.resources = .init(reservations: Resources(nanoCPUs: nil, memoryBytes: 5 << 30))
         }
         try add("web", route: "a.test:80")

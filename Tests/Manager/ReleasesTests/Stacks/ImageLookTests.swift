@@ -118,7 +118,7 @@ import Testing
               e: {image: "e:${OTHER:-1}"}
             """)
         #expect(
-            spec.stack.services.map { $0.spec.labels?[ImageUpdateLabel.group] } == [
+            spec.stack.services.map { $0.spec.labels?[Label.imageGroup.name] } == [
                 "VERSION", "VERSION", nil, nil, nil,
             ])
     }

@@ -64,8 +64,8 @@ import Testing
     @Test func windowIsInItsTimeZone() throws {
         var spec = ServiceSpec(name: "a", taskTemplate: TaskSpec(containerSpec: ContainerSpec(image: "a")))
         spec.labels = [
-            ImageUpdateLabel.update: "patch", ImageUpdateLabel.window: "* 2-4 * * *",
-            ImageUpdateLabel.timeZone: "Asia/Tokyo",
+            Label.imageUpdate.name: "patch", Label.imageWindow.name: "* 2-4 * * *",
+            Label.imageTimeZone.name: "Asia/Tokyo",
         ]
         let policy = try #require(try ImageUpdatePolicy(spec))
         let times = try ["16:59:59", "17:00:00", "19:59:59", "20:00:00"].map {

@@ -42,7 +42,8 @@ import Testing
         }
         try cluster.deploy("shop_db", [mount("tables"), mount("log")], change: on("node1"))
         try cluster.deploy(
-            "shop_web", [mount("pages"), mount("cache")], labels: [BackupLabel.exclude: "/cache"], change: on("node2"))
+            "shop_web", [mount("pages"), mount("cache")], labels: [Label.backupExclude.name: "/cache"],
+            change: on("node2"))
         try cluster.deploy("blog_web", [DrilledCluster.volume("blog_data")])
         for (index, volume) in (cluster.disks["node1"] ?? []).enumerated() where snapshots.contains(volume.name) {
             cluster.disks["node1"]?[index].lineage = "0123456789abcde\(index)"
@@ -95,7 +96,7 @@ import Testing
         try cluster.backUp()
         try cluster.world.change(Service.self, try #require(cluster.snapshot.named(Service.self, "shop_web").first).id)
         {
-            $0.spec.labels?[BackupLabel.load] = "load"
+            $0.spec.labels?[Label.backupLoad.name] = "load"
         }
         let plan = try plan(cluster)
         #expect(plan.lines.contains("pr_web loads its dump"))

@@ -20,7 +20,7 @@ struct RollbackTests {
         var container = ContainerSpec(image: image)
         container.mounts = FolderWorld.mounts(mounts)
         let spec = ServiceSpec(
-            name: "shop_app", labels: [StackLabel.name: "shop", StackLabel.replicas: "1"],
+            name: "shop_app", labels: [StackLabel.name: "shop", Label.replicas.name: "1"],
             taskTemplate: TaskSpec(containerSpec: container), mode: .replicated(1))
         var stack = Stack(named: "shop")
         stack.adopt(spec)

@@ -22,7 +22,7 @@ struct GroupTests {
             let service = try #require(stack[key])
             #expect(service.spec.group?.role == .beside && service.spec.group?.service == "shop_vpn")
             #expect(service.spec.taskTemplate.networks?.isEmpty == true)
-            #expect(service.spec.labels?[Stack.replicasLabel] == nil)
+            #expect(service.spec.labels?[Label.replicas.name] == nil)
         }
         #expect(stack["db"]?.spec.taskTemplate.networks?.map(\.target) == ["shop_default"])
         #expect(stack.notices.isEmpty)

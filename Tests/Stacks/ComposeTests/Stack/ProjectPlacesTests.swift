@@ -30,7 +30,7 @@ struct ProjectPlacesTests {
     /// `TARGET=PATH` for a folder of the node, and `TARGET=[PATH]SUBPATH` for the volume of a path.
     private func places(_ stack: Stack) -> [String] {
         mounts(stack).map { mount in
-            let volume = mount.volumeOptions?.labels?[ProjectVolume.pathLabel].map {
+            let volume = mount.volumeOptions?.labels?[Label.projectPath.name].map {
                 "[\($0)]\(mount.volumeOptions?.subpath ?? "")"
             }
             return "\(mount.target)=\(volume ?? mount.source ?? "")\(mount.readOnly == true ? " ro" : "")"
@@ -48,7 +48,7 @@ struct ProjectPlacesTests {
         let stack = try placed("'./certs:/in:ro', './conf:/conf:ro'", "./certs:/out")
         #expect(places(stack) == ["/in=[./certs] ro", "/conf=/work/conf ro", "/out=[./certs]"])
         #expect(stack.relativeSources.keys.sorted() == ["/work/conf"])
-        #expect(stack.services.allSatisfy { $0.spec.labels?[VolumeLabel.group] == mounts(stack)[0].source })
+        #expect(stack.services.allSatisfy { $0.spec.labels?[Label.volumeGroup.name] == mounts(stack)[0].source })
     }
 
     @Test func pathInAWritableFolderIsAPartOfItsVolume() throws {

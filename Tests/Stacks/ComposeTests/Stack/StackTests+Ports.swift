@@ -13,7 +13,7 @@ extension StackTests {
                 "services: {db: {image: a, ports: [\"127.0.0.1:5432:5432/udp\", \"127.0.0.1:9:8\", \"127.0.0.1::7\", \"[::1]:1:1\", \"0.0.0.0:80:80\"]}}"
         ]).stack()
         #expect(stack["db"]?.spec.endpointSpec?.ports?.map(\.targetPort) == [5432, 8, 80])
-        #expect(stack["db"]?.spec.labels?[PortAddresses.localLabel] == "5432/udp,9/tcp")
+        #expect(stack["db"]?.spec.labels?[Label.localPorts.name] == "5432/udp,9/tcp")
         #expect(stack.notices.count == 2)
         #expect(stack.notices[1].message.contains("on ::1 alone"))
     }
@@ -21,8 +21,8 @@ extension StackTests {
     @Test func aPortOnSeveralAddressesIsPublishedOnce() throws {
         let spec = try service("ports: [\"10.0.0.5:5432:5432\", \"127.0.0.1:5432:5432\", \"10.0.0.6:53:53/udp\"]").spec
         #expect(spec.endpointSpec?.ports?.map(\.publishedPort) == [5432, 53])
-        #expect(spec.labels?[PortAddresses.label] == "10.0.0.5:5432/tcp,10.0.0.6:53/udp")
-        #expect(spec.labels?[PortAddresses.localLabel] == "5432/tcp")
+        #expect(spec.labels?[Label.portAddresses.name] == "10.0.0.5:5432/tcp,10.0.0.6:53/udp")
+        #expect(spec.labels?[Label.localPorts.name] == "5432/tcp")
     }
 
     @Test func portsHaveRangesAndProtocols() throws {

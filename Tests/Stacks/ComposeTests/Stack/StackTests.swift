@@ -39,7 +39,7 @@ struct StackTests {
               db: {image: a}
             """
         let stack = try ProjectFiles(["compose.yaml": text]).stack()
-        let labels = ["web", "helper", "migrate", "db"].map { stack[$0]?.spec.labels?[StackLabel.dependsOn] }
+        let labels = ["web", "helper", "migrate", "db"].map { stack[$0]?.spec.labels?[Label.dependsOn.name] }
         #expect(labels == ["db,migrate", "db,migrate", "db", nil])
         #expect(stack["web"]?.spec.dependencies == ["shop_db", "shop_migrate"])
     }
@@ -333,7 +333,7 @@ struct StackTests {
               other: {image: "app:3"}
             """
         let services = try ProjectFiles(["compose.yaml": text]).stack().services
-        let labelled = services.filter { $0.spec.labels?[PinnedImage.builtLabel] != nil }
+        let labelled = services.filter { $0.spec.labels?[Label.built.name] != nil }
         #expect(Set(labelled.map(\.key)) == ["web", "same", "tagged"])
     }
 

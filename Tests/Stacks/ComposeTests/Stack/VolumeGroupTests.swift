@@ -23,9 +23,9 @@ struct VolumeGroupTests {
                 \.self)
         }
         let group = "shop_media,shop_static"
-        #expect(labelled(VolumeLabel.group) == ["web": group, "worker": group, "app": group])
+        #expect(labelled(Label.volumeGroup.name) == ["web": group, "worker": group, "app": group])
         #expect(
-            labelled(VolumeLabel.groupConstraints) == [
+            labelled(Label.volumeConstraints.name) == [
                 "web": "node.labels.disk==ssd", "worker": "node.labels.disk==ssd",
             ])
     }
@@ -38,7 +38,7 @@ struct VolumeGroupTests {
             volumes: {data: }
             """
         let labels = try ProjectFiles(["compose.yaml": text]).stack().services.map {
-            $0.spec.labels?[VolumeLabel.group]
+            $0.spec.labels?[Label.volumeGroup.name]
         }
         #expect(labels == ["/srv/up,shop_data", "/srv/up,shop_data"])
     }

@@ -108,7 +108,7 @@ public struct CatalogRights: Codable, Hashable, Sendable {
             service.port = shared.port
         }
         if !allows(.read, .service, service.name) {
-            service.meta = service.meta.filter { $0.key == StackLabel.name || !SettingTable.isReserved(label: $0.key) }
+            service.meta = service.meta.filter { $0.key == StackLabel.name || !Label.isReserved($0.key) }
         }
         return CatalogInstance(
             node: node, service: service, checks: instance.checks, createIndex: instance.createIndex,

@@ -10,7 +10,7 @@ struct TaskRegistrant: Sendable {
         static let checks = 16
     }
 
-    private static let grant: String = "The label \(DiscoveryLabel.enable).services.write allows other names"
+    private static let grant: String = "The label \(Label.discovery).services.write allows other names"
 
     let scope: TaskScope
     private let task: TaskCaller

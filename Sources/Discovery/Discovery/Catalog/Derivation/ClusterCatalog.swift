@@ -201,7 +201,7 @@ struct ClusterCatalog: Sendable {
         // The snapshot may have a change of the service that is not yet noted as dirty.
         var registration = registrations[id].flatMap { $0.service == service ? $0 : nil }
         // The claim of one task may change the role of another.
-        let hasLeaderCheck = service?.labels[TaskChecks.leaderLabel] != nil
+        let hasLeaderCheck = service?.labels[Label.leader.name] != nil
         let leaderID = hasLeaderCheck ? snapshot.leader(ofService: id)?.id : nil
         for task in hasLeaderCheck ? snapshot.tasks(ofService: id) : tasks {
             guard let health = TaskRegistration.Health(task), service?.serving?.serves(task) != false,

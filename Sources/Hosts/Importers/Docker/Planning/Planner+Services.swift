@@ -27,7 +27,7 @@ extension Planner {
         if isJob, tasks.contains(where: { $0.string("DesiredState") == "complete" && !$0.hasEnded }) {
             plan.refuse("the job \(name) is running. Wait until it has finished")
         }
-        if !isActive, spec.labels?["martlet.schedule"] == nil {
+        if !isActive, spec.labels?[Label.schedule.name] == nil {
             spec.isStopped = true
             plan.note("\(name) has finished, and is imported as a stopped service so that it does not run again")
         }
@@ -150,7 +150,7 @@ extension Planner {
         _ volume: String, at target: String, of spec: inout ServiceSpec, task: String, on host: Inventory.Host
     ) {
         let name = Digest.hex(Digest.sha256(Array("\(task)\0\(target)".utf8)))
-        var labels = ["com.docker.volume.anonymous": "", "martlet.volume.owner": task, "martlet.volume.target": target]
+        var labels = ["com.docker.volume.anonymous": "", Label.volumeOwner.name: task, Label.volumeTarget.name: target]
         if spec.stack == nil {
             let others = (spec.taskTemplate.containerSpec?.mounts ?? []).filter { $0.target != target }
             spec.taskTemplate.containerSpec?.mounts = others + [Mount(type: .volume, source: name, target: target)]

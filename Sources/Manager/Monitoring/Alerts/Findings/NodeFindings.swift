@@ -33,7 +33,7 @@ enum NodeFindings {
                 node.isDrainedForReboot
                 ? (
                     "Bring it back, or cancel its reboot if it is meant to be off",
-                    "clusterctl node update \(node.id) --label-rm \(Node.rebootLabel)"
+                    "clusterctl node update \(node.id) --label-rm \(Label.availabilityAfterReboot)"
                 )
                 : ("Bring it back, or drain it if it is meant to be off", "clusterctl node drain \(node.id)")
             if let expiry = node.lockedOutAt, !time.isRecent(expiry, within: .zero) {

@@ -24,7 +24,7 @@ struct ReportFindings {
         if stamp != snapshot.stamp(of: Service.self) {
             stamp = snapshot.stamp(of: Service.self)
             let reporting = snapshot.all(Service.self) {
-                $0.spec.labels?[TaskChecks.reportLabel] != nil && !$0.spec.isStopped && !$0.isHeldBySleep
+                $0.spec.labels?[Label.report.name] != nil && !$0.spec.isStopped && !$0.isHeldBySleep
                     && $0.spec.replicas != 0
             }
             serviceIDs = reporting.map(\.id)

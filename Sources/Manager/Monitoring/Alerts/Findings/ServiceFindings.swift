@@ -170,13 +170,13 @@ struct ServiceFindings {
             .jobFailed, .warning,
             "run \(run.number) of the job \(name) has not finished, so its later runs are skipped",
             advice: (
-                "Give its runs a time limit", "clusterctl service update \(name) --label-add \(JobTimeLimit.label)=1h"
+                "Give its runs a time limit", "clusterctl service update \(name) --label-add \(Label.jobTimeout)=1h"
             ))
     }
 
     private var image: Finding? {
         guard
-            service.spec.labels?[ImageUpdateLabel.update] != nil || service.spec.labels?[ImageUpdateLabel.group] != nil,
+            service.spec.labels?[Label.imageUpdate.name] != nil || service.spec.labels?[Label.imageGroup.name] != nil,
             let row = snapshot.newerImages(of: service), let problem = row.problem, row.gap != .readingTags
         else { return nil }
         return finding(
@@ -196,7 +196,7 @@ struct ServiceFindings {
         return finding(
             .volumeProblem, .warning,
             "\(name) runs \(count) database servers under one name. They do not share data, and clients reach any of them. "
-                + "Keep one replica, or set the label \(SeparateDatabases.label)=true if the servers replicate")
+                + "Keep one replica, or set the label \(Label.replicatedData)=true if the servers replicate")
     }
 
     private var ports: Finding? {

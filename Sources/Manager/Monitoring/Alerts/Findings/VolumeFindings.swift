@@ -65,7 +65,7 @@ enum VolumeFindings {
         var uses: [[String]: [(record: ClusterVolume, hasOneSlot: Bool)]] = [:]
         for record in snapshot.all(ClusterVolume.self, where: { !$0.slots.isEmpty }) where snapshot.counts(record) {
             for spec in record.slots.compactMap({ snapshot.service(usingSlot: $0)?.spec }) {
-                guard let stack = spec.stack, spec.labels?[SeparateDatabases.label] != "true",
+                guard let stack = spec.stack, spec.labels?[Label.replicatedData.name] != "true",
                     spec.taskTemplate.containerSpec?.mounts?.contains(where: {
                         $0.localVolumeName == record.volume.name
                     })

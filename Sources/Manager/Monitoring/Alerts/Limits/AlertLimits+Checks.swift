@@ -16,7 +16,9 @@ extension AlertLimits {
     /// - Throws: `Refusal` that names a wrong label.
     static func check(_ spec: ServiceSpec) throws(Refusal) {
         try check(labels: spec.labels, in: [.settingsAndServices, .services])
-        let (text, regex) = (labelPrefix + AlertLimit.logText.name, labelPrefix + AlertLimit.logRegex.name)
+        let (text, regex) = (
+            Label.alerts.prefix + AlertLimit.logText.name, Label.alerts.prefix + AlertLimit.logRegex.name
+        )
         guard let pattern = spec.labels?[regex] else { return }
         guard spec.labels?[text] == nil else {
             throw Refusal(.invalid, "the label \(regex) cannot be used with \(text)")
@@ -32,8 +34,8 @@ extension AlertLimits {
 
     private static func check(labels: [String: String]?, in scopes: [AlertLimit.Scope]) throws(Refusal) {
         for label in (labels ?? [:]).keys.sorted() {
-            guard let name = label.after(bytes: labelPrefix) else { continue }
-            try check(String(name), labels?[label], prefix: labelPrefix, in: scopes)
+            guard let name = label.after(bytes: Label.alerts.prefix) else { continue }
+            try check(String(name), labels?[label], prefix: Label.alerts.prefix, in: scopes)
         }
     }
 
@@ -53,8 +55,8 @@ extension AlertLimits {
             let place =
                 switch limit.scope {
                 case .settings: "Set \(name) with 'clusterctl alert configure'"
-                case .settingsAndNodes: "Give a node the label \(labelPrefix)\(name)"
-                case .settingsAndServices, .services: "Give a service the label \(labelPrefix)\(name)"
+                case .settingsAndNodes: "Give a node the label \(Label.alerts.prefix)\(name)"
+                case .settingsAndServices, .services: "Give a service the label \(Label.alerts.prefix)\(name)"
                 }
             throw Refusal(.invalid, "\(subject) has no effect here. \(place)")
         }

@@ -4,9 +4,6 @@ import Store
 
 /// The limits and times of the alerts about one object: from its labels, else from the cluster's settings, else the defaults.
 struct AlertLimits {
-    /// A label is this prefix and the name of a limit.
-    static let labelPrefix = "martlet.alert."
-
     private let settings: [String: String]
     private var labels: [String: String] = [:]
 
@@ -24,7 +21,7 @@ struct AlertLimits {
 
     /// The value that a user has set; nil for the default. A label that an earlier version has stored may be invalid, and is ignored.
     func given(_ limit: AlertLimit) -> String? {
-        if !labels.isEmpty, limit.scope != .settings, let text = labels[Self.labelPrefix + limit.name],
+        if !labels.isEmpty, limit.scope != .settings, let text = labels[Label.alerts.prefix + limit.name],
             limit.accepts(text)
         {
             return text

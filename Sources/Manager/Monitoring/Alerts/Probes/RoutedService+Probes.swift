@@ -38,9 +38,11 @@ extension RoutedService {
     /// Nil if the service has a path for checks that this route does not lead to, or takes no checks.
     private func probedPath(of route: WebRoute, _ limits: AlertLimits) -> String? {
         // The label of updates has the path as the task gets it.
-        let ofUpdates = service.spec.labels?[UpdateLabel.check].map { (route.options.strippedPrefix ?? "") + $0 }
+        let ofUpdates = service.spec.labels?[Label.updateCheck.name].map { (route.options.strippedPrefix ?? "") + $0 }
         guard let path = limits.given(.probePath) ?? ofUpdates else { return route.path.isEmpty ? "/" : route.path }
-        guard limits.given(.probePath) != nil || service.spec.labels?[UpdateLabel.check]?.hasPrefix(bytes: "/") == true
+        guard
+            limits.given(.probePath) != nil
+                || service.spec.labels?[Label.updateCheck.name]?.hasPrefix(bytes: "/") == true
         else { return nil }
         return "\(path.cut(byte: "?").before)/?".hasPrefix(bytes: route.key) ? path : nil
     }

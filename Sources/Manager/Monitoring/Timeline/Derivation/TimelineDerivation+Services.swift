@@ -111,7 +111,7 @@ extension TimelineDerivation {
         compare("constraints") { $0.taskTemplate.placement?.constraints ?? [] }
         compare("networks") { $0.attachedNetworks }
         compare("ports") { $0.endpointSpec?.ports ?? [] }
-        compare("labels") { ($0.labels ?? [:]).filter { $0.key != LifetimeLabel.stopped } }
+        compare("labels") { ($0.labels ?? [:]).filter { $0.key != Label.stopped.name } }
         compare("forced restart") { $0.taskTemplate.forceUpdate ?? 0 }
         // One spec may spell out a default that the other leaves out.
         let isSame = old.isSameVersion(as: new) && old.mode?.replicatedJob == new.mode?.replicatedJob

@@ -2,9 +2,6 @@ public import Model
 
 /// A volume of a stack that stands for a writable path of its project.
 public struct ProjectVolume: Sendable, Equatable {
-    /// On such a volume: the path, as in `./data`.
-    public static let pathLabel = "martlet.stack.path"
-
     public let name: String
     public let path: ProjectPath
     /// Whether the path is a single file.
@@ -19,7 +16,7 @@ public struct ProjectVolume: Sendable, Equatable {
         var options = Mount.VolumeOptions()
         // A bind mount hides what the image has at its place.
         options.noCopy = true
-        options.labels = [Stack.nameLabel: stack, Self.pathLabel: path.description]
+        options.labels = [Stack.nameLabel: stack, Label.projectPath.name: path.description]
         options.subpath = isFile ? path.parts.last : subpath.isEmpty ? nil : subpath
         options.seed = presentSeed ?? VolumeSeed()
         var mount = Mount(type: .volume, source: name, target: original.target, readOnly: original.readOnly)

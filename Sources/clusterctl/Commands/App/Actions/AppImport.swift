@@ -76,7 +76,7 @@ enum AppImport: Command {
         request["Step"] = .string("check")
         let output = try await provider.runInNewTask(.importData, request, joining: source.networks)
         guard let estimate = try? JSON.decode(Estimate.self, from: output) else {
-            throw Failure("\(Provider.Action.importData.rawValue) of \(provider.stack) printed no estimate")
+            throw Failure("\(Provider.Action.importData.label) of \(provider.stack) printed no estimate")
         }
         session.console.line(
             "Writes will stop for about \(estimate.seconds) s, and for the time that \(client.name) needs to start")

@@ -111,7 +111,7 @@ enum AppRestore: Command {
         variables[prefix + "TIME"] = .init(time?.description ?? "", isSecret: false)
         variables[StackConnection.listVariable] = nil
         let services = try await session.engine.services(inStack: source.name)
-        if services.contains(where: { $0.spec.labels?[Provider.Action.restoreNetwork.rawValue] == "true" }) {
+        if services.contains(where: { $0.spec.labels?[Provider.Action.restoreNetwork.label] == "true" }) {
             var connection = StackConnection(client: name, provider: source.name, name: name, variable: nil)
             connection.network = try await provider.network()
             variables[StackConnection.listVariable] = .init(try StackConnection.text(of: [connection]), isSecret: false)

@@ -9,15 +9,17 @@ import Stacks
 struct Provider {
     /// The labels. The first four are commands for the shell, which read and print JSON.
     enum Action: String {
-        case connect = "martlet.action.connect"
-        case disconnect = "martlet.action.disconnect"
-        case importData = "martlet.action.import"
+        case connect
+        case disconnect
+        case importData = "import"
         /// Like `importData`, but it leaves the source writable.
-        case clone = "martlet.action.clone"
+        case clone
         /// The variables that a restored stack generates again.
-        case restore = "martlet.action.restore"
+        case restore
         /// Whether a restored stack joins the network of its source until it is ready.
-        case restoreNetwork = "martlet.action.restore.network"
+        case restoreNetwork = "restore.network"
+
+        var label: String { Label.actions.prefix + rawValue }
     }
 
     private struct Connected: Decodable {
@@ -48,11 +50,11 @@ struct Provider {
                 hint: "Run 'clusterctl stack ls' to list stacks. If it exists, you may lack access to it, "
                     + "and an administrator can run this command.")
         }
-        let services = all.filter { $0.spec.labels?[action.rawValue] != nil }
+        let services = all.filter { $0.spec.labels?[action.label] != nil }
         guard services.count == 1 else {
             throw Failure(
                 "the stack \(stack) does not support this command",
-                hint: "Exactly one of its services must have the label \(action.rawValue), as in the template postgres."
+                hint: "Exactly one of its services must have the label \(action.label), as in the template postgres."
             )
         }
         self.stack = stack
@@ -61,7 +63,7 @@ struct Provider {
     }
 
     /// The value of a label; nil if the service lacks it.
-    subscript(action: Action) -> String? { service.spec.labels?[action.rawValue] }
+    subscript(action: Action) -> String? { service.spec.labels?[action.label] }
 
     /// The name of the network that clients join.
     func network() async throws -> String {
@@ -84,7 +86,7 @@ struct Provider {
             values.keys.allSatisfy(ClientStack.isFreeName)
         else {
             throw Failure(
-                "\(Action.connect.rawValue) of \(stack) has printed an invalid result",
+                "\(Action.connect.label) of \(stack) has printed an invalid result",
                 hint: "It must print a JSON object whose Variables include \(given.variable ?? "").")
         }
         connection.values = values
@@ -120,7 +122,7 @@ struct Provider {
         let tasks = try await session.runningTasks(of: service)
         // The caller may lack the permission to list nodes. The newest claim counts then.
         let nodes = (try? await session.engine.nodes()) ?? []
-        guard service.spec.labels?[TaskChecks.leaderLabel] != nil else {
+        guard service.spec.labels?[Label.leader.name] != nil else {
             let down = nodes.filter { $0.status.state == .down }.map(\.id)
             return tasks.first { !down.contains($0.nodeID ?? "") }?.status.containerStatus?.containerID
         }
@@ -156,13 +158,13 @@ struct Provider {
         spec.taskTemplate.containerSpec?.args = nil
         spec.taskTemplate.containerSpec?.tty = false
         spec.taskTemplate.containerSpec?.openStdin = true
-        return try await session.output(of: "\(action.rawValue) of \(stack)", input: Self.line(input)) {
+        return try await session.output(of: "\(action.label) of \(stack)", input: Self.line(input)) {
             try await StackRun.execute(spec, hasTerminal: false, timeout: nil, $0)
         }
     }
 
     private func runInLeader(_ action: Action, _ input: [String: JSONValue]) async throws -> [UInt8] {
-        let (title, hint) = ("\(action.rawValue) of \(stack)", "Run 'clusterctl stack ps \(stack)' to see why.")
+        let (title, hint) = ("\(action.label) of \(stack)", "Run 'clusterctl stack ps \(stack)' to see why.")
         guard let container = try await leader() else {
             throw Failure("\(service.name ?? stack) has no running leader", hint: hint)
         }
@@ -175,7 +177,7 @@ struct Provider {
                 try await session.wait(every: Self.leaderInterval, pausesFirst: true) {
                     try await leader() != container
                 }
-                throw Failure("\(stack) has lost its leader during \(action.rawValue)", hint: "Repeat the command.")
+                throw Failure("\(stack) has lost its leader during \(action.label)", hint: "Repeat the command.")
             }
             defer { group.cancelAll() }
             return try await group.next() ?? []
@@ -184,7 +186,7 @@ struct Provider {
 
     private func command(_ action: Action) throws -> [String] {
         guard let text = self[action] else {
-            throw Failure("\(service.name ?? stack) lacks the label \(action.rawValue)")
+            throw Failure("\(service.name ?? stack) lacks the label \(action.label)")
         }
         return ["/bin/sh", "-c", text]
     }

@@ -4,28 +4,16 @@ import Model
 import Platform
 
 extension ServiceSpec {
-    /// Labels of Martlet that a one-time command keeps besides the confining ones: they say where its data and its keys are, and who it is.
-    private static let keptLabels = [
-        "martlet.stack.", "martlet.placement.lost-node", DiscoveryLabel.enable, TaskIdentity.label,
-    ]
-
     /// The spec of a service that runs one held task with these settings, and that no request reaches.
     func forOneTimeCommand(suffix: String) throws(Failure) -> ServiceSpec {
         if let group {
             throw Failure(
                 "\(name ?? "") runs with the tasks of \(group.service)", hint: "Run the command in that service.")
         }
-        let isKept = { (label: (key: String, value: String)) in
-            !label.key.hasPrefix(bytes: "traefik.")
-                && (!label.key.hasPrefix(bytes: "martlet.")
-                    || Self.isConfiningLabel(label.key) || Self.keptLabels.contains { label.key.hasPrefix(bytes: $0) })
-        }
         var task = taskTemplate
         task.networks = attachedNetworks.map { NetworkAttachmentConfig(target: $0.target) }
         task.restartPolicy = RestartPolicy(condition: RestartPolicy.Condition.none)
         if var container = task.containerSpec {
-            // The command is no instance of the service in the catalog.
-            container.labels = (container.labels ?? [:]).filter(isKept).merging(["SERVICE_IGNORE": "true"]) { $1 }
             container.healthcheck = HealthCheck.none
             (container.postStart, container.preStop) = (nil, nil)
             for index in (container.mounts ?? []).indices {
@@ -34,10 +22,11 @@ extension ServiceSpec {
             }
             task.containerSpec = container
         }
-        var labels = (labels ?? [:]).filter(isKept)
-        labels[LifetimeLabel.command] = LifetimeLabel.held
-        labels[LifetimeLabel.commandService] = name
-        return ServiceSpec(name: "\((name ?? "").prefix(50))-run-\(suffix)", labels: labels, taskTemplate: task)
+        var spec = ServiceSpec(name: "\((name ?? "").prefix(50))-run-\(suffix)", labels: labels, taskTemplate: task)
+        spec.isolate(as: .command)
+        spec.labels?[Label.command.name] = LifetimeLabel.held
+        spec.labels?[Label.commandService.name] = name
+        return spec
     }
 }
 

@@ -103,7 +103,7 @@ enum StackRun: Command {
             try await Retry.outOfSequence {
                 let service = try await session.engine.fetch(Service.self, ["services", id])
                 var spec = service.spec
-                spec.labels?[LifetimeLabel.command] = "started"
+                spec.labels?[Label.command.name] = "started"
                 _ = try await session.engine.update(service, to: spec, query: [], headers: HTTPHeaders())
             }
             let started = try await task(of: id, reaching: .running, until: deadline, session)

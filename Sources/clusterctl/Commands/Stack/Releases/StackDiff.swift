@@ -67,7 +67,7 @@ enum StackDiff: Command {
         spec.taskTemplate.containerSpec?.image =
             PinnedImage(name: service.spec.pinnedImage.name, digest: digest).description
         // These repeat the image and the number of replicas.
-        for label in [Stack.imageLabel, Stack.replicasLabel] { spec.labels?[label] = nil }
+        for label in [Stack.imageLabel, Label.replicas.name] { spec.labels?[label] = nil }
         return spec
     }
 }

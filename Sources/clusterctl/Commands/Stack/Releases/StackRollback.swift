@@ -129,7 +129,7 @@ enum StackRollback: Command {
                     let current = mounts.first(where: { $0.source == mount.source }),
                     current.volumeOptions?.seed?.image != seed.image
                 else { continue }
-                let path = options.labels?[ProjectVolume.pathLabel] ?? "the project"
+                let path = options.labels?[Label.projectPath.name] ?? "the project"
                 returning.insert(
                     "  those of \(path) in the volume \(mount.source ?? ""), unless a task has written them")
             }

@@ -29,7 +29,7 @@ import Testing
     /// Those of a task on the network `n`.
     private func rights(granting services: String = "") throws -> CatalogRights {
         var task = makeTask("t1", of: makeService("s", "app"), on: "n1")
-        task.spec.containerSpec?.labels = [DiscoveryLabel.enable: "true", "martlet.discovery.services.read": services]
+        task.spec.containerSpec?.labels = [Label.discovery.name: "true", "martlet.discovery.services.read": services]
         return CatalogRights(of: try #require(TaskCaller(task)))
     }
 

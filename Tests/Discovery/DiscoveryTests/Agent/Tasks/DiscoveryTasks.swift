@@ -11,8 +11,8 @@ import Testing
 func discoveryTask(_ id: String, stack: String? = "shop", on node: String = "id1", grant: String? = nil) -> ClusterTask
 {
     var task = makeTask(id, of: makeService("s-\(stack ?? "")", stack.map { $0 + "_web" } ?? "web"), on: node)
-    var labels: [String: String] = [DiscoveryLabel.enable: "true"]
-    labels[DiscoveryLabel.enable + ".services.write"] = grant
+    var labels: [String: String] = [Label.discovery.name: "true"]
+    labels[Label.discovery.name + ".services.write"] = grant
     task.spec.containerSpec?.labels = labels
     task.labels = stack.map { [StackLabel.name: $0] }
     return task

@@ -44,7 +44,7 @@ struct LeaderCalls: BackupStorage, DrillNodes, @unchecked Sendable {
         var saved = try await target.backUp(request, on: node)
         for (index, entry) in entries.enumerated() {
             saved[index].labels = entry.volume.labels ?? [:]
-            saved[index].labels[Volume.targetLabel] = entry.volume.target
+            saved[index].labels[Label.volumeTarget.name] = entry.volume.target
             simulation.backups.saved(entry, on: node.id, as: saved[index].snapshotID)
         }
         return saved

@@ -42,7 +42,7 @@ final class VolumeWatch {
         guard let task = simulation.state.snapshot.get(ClusterTask.self, taskID), !volumes.isEmpty,
             !abandoned.contains(taskID)
         else { return }
-        if let original = task.labels?[StackLabel.copyOf] {
+        if let original = task.labels?[Label.copyOf.name] {
             for (volume, target) in volumes {
                 checkDrill(touches: volume.name)
                 if disk.entries[volume.name]?.content == [], !WorkloadKind.excludes(target, of: original) {

@@ -213,7 +213,7 @@ extension ControlPlaneSimulation {
                 return handled.seconds / 60 >= now.seconds / 60 ? nil : "\(name) has passed over its time"
             }
             change(service(name), "a last run") { spec in
-                spec.labels?[ScheduleLabel.schedule] = "@yearly"
+                spec.labels?[Label.schedule.name] = "@yearly"
                 spec.taskTemplate.containerSpec?.image = PretendImage.brief.rawValue
                 spec.force()
             }

@@ -8,8 +8,8 @@ import Store
 /// Plays the election of a service with a leader check, and checks where the service's name leads.
 struct LeaderWatch {
     static let labels = [
-        TaskChecks.readinessLabel: "tcp:1", TaskChecks.leaderLabel: "tcp:2",
-        TaskChecks.handoverLabel: #"["handover"]"#,
+        Label.ready.name: "tcp:1", Label.leader.name: "tcp:2",
+        Label.handover.name: #"["handover"]"#,
     ]
 
     private unowned let simulation: ControlPlaneSimulation

@@ -44,21 +44,21 @@ enum WorkloadKind: CaseIterable {
             return [(WorkloadService.skippingJob, "skip"), (.replacingJob, "replace")].map { name, overlap in
                 Self.spec(
                     name, .lengthy, random.below(4) == 0 ? .globalJob : .replicatedJob(total: 2, atOnce: 1),
-                    [ScheduleLabel.schedule: "* * * * *", ScheduleLabel.overlap: overlap])
+                    [Label.schedule.name: "* * * * *", Label.scheduleOverlap.name: overlap])
             }
         case .group:
             let main = WorkloadService.main.rawValue
             let isOnce = random.below(2) == 0
-            let strategies: [[String: String]] = [[:], [:], [UpdateLabel.canary: "1"], Self.blueGreenLabels]
+            let strategies: [[String: String]] = [[:], [:], [Label.canary.name: "1"], Self.blueGreenLabels]
             let strategy = strategies[Int(random.below(4))]
             // Members first, so that no main task starts without them.
             return [
-                Self.spec(.initTask, .brief, nil, [GroupLabels.beforeLabel: main, GroupLabels.onceLabel: "\(isOnce)"]),
-                Self.spec(.sidecar, .steady, nil, [GroupLabels.besideLabel: main]),
+                Self.spec(.initTask, .brief, nil, [Label.initOf.name: main, Label.initOnce.name: "\(isOnce)"]),
+                Self.spec(.sidecar, .steady, nil, [Label.group.name: main]),
                 Self.spec(.main, .steady, random.below(4) == 0 ? .global : .replicated(2), strategy),
             ]
         case .canaries:
-            return [Self.spec(.canary, .steady, .replicated(3), [UpdateLabel.canary: "\(1 + random.below(2))"])]
+            return [Self.spec(.canary, .steady, .replicated(3), [Label.canary.name: "\(1 + random.below(2))"])]
         case .blueGreen: return [Self.spec(.blueGreen, .steady, .replicated(2), Self.blueGreenLabels)]
         case .leader:
             var spec = Self.spec(.elected, .steady, .replicated(3), LeaderWatch.labels)
@@ -66,14 +66,15 @@ enum WorkloadKind: CaseIterable {
             return [spec]
         case .priorities:
             return [(WorkloadService.low, "20", UInt64(8)), (.high, "80", 0)].map { name, priority, replicas in
-                var spec = Self.spec(name, .steady, .replicated(replicas), [PlacementLabels.priority: priority])
+                var spec = Self.spec(name, .steady, .replicated(replicas), [Label.priority.name: priority])
                 spec.taskTemplate.resources = ResourceRequirements(reservations: Resources(memoryBytes: 3 << 30))
                 return spec
             }
         case .autoscaling:
             let labels = [
-                ScaleLabel.min: "\(Self.scaleBounds.lowerBound)", ScaleLabel.max: "\(Self.scaleBounds.upperBound)",
-                ScaleLabel.schedule: "*/2 * * * * = 6; 1-59/2 * * * * = 0",
+                Label.scaleMin.name: "\(Self.scaleBounds.lowerBound)",
+                Label.scaleMax.name: "\(Self.scaleBounds.upperBound)",
+                Label.scaleSchedule.name: "*/2 * * * * = 6; 1-59/2 * * * * = 0",
             ]
             return [Self.spec(.scaled, .steady, .replicated(2), labels)]
         case .volumes:
@@ -85,15 +86,15 @@ enum WorkloadKind: CaseIterable {
                 return spec
             } + [Self.spec(.anonymous, .steady, .replicated(1), [StackLabel.name: "stack"])]
         case .backups:
-            let commands = [BackupLabel.command: "dump", BackupLabel.check: "query"]
+            let commands = [Label.backupCommand.name: "dump", Label.backupCheck.name: "query"]
             // With data on every node, no backup is ok while a node is away.
             let collector = Self.spec(.collector, .global, mounting: ["/spool": "/srv/spool"], [:])
             return (random.below(2) == 0 ? [collector] : []) + [
                 Self.spec(.shopDatabase, mounting: ["/data": Self.shopVolume, "/logs": "/srv/shop/logs"], commands),
                 Self.spec(
                     .shopFiles, mounting: ["/files": "/srv/shop/files", "/cache": "/srv/shop/cache"],
-                    [BackupLabel.exclude: "/cache"]),
-                Self.spec(.shopCache, mounting: ["/data": "shop_cache"], [BackupLabel.include: "false"]),
+                    [Label.backupExclude.name: "/cache"]),
+                Self.spec(.shopCache, mounting: ["/data": "shop_cache"], [Label.backup.name: "false"]),
             ]
         }
     }
@@ -110,7 +111,7 @@ enum WorkloadKind: CaseIterable {
     /// Tasks of the services with priorities that a node has memory for.
     static let reservingTasksPerNode = 2
 
-    private static let blueGreenLabels = [UpdateLabel.strategy: "blue-green", UpdateLabel.keep: "10s"]
+    private static let blueGreenLabels = [Label.updateStrategy.name: "blue-green", Label.updateKeep.name: "10s"]
 
     /// A service of a stack. Its health check spares a drill the 30 s of probation.
     ///
