@@ -13,18 +13,17 @@ import Testing
 /// Managers' folders as earlier versions wrote them (`Tests/DaemonTests/Golden`): a later version that cannot read them must not
 /// be released (scenarios.md, Raft and storage, 19). A change of a format gets a folder of its own beside them; they stay as they are, for ever.
 ///
-/// 1 is plain. 2 is sealed: log, snapshot, and the values of the database. 3 has the versions of keys in blocks. 4 has records of tasks and
-/// a batch of puts, and its revision and digest in the file `state`.
+/// 3 has the formats of the first release. 4 has records of tasks and a batch of puts, and its revision and digest in the file `state`.
 ///
 /// `MARTLET_WRITE_GOLDEN=FOLDER` makes one of what the present version writes.
 @Suite(.timeLimit(.minutes(15))) struct GoldenDirectoryTests {
     private static let here = #filePath.split(separator: "/").dropLast().reduce("") { $0 + "/" + $1 }
-    private static let folders = ((try? Files.list(here + "/Golden")) ?? ["1"]).compactMap { Int($0) }.sorted()
+    private static let folders = ((try? Files.list(here + "/Golden")) ?? ["3"]).compactMap { Int($0) }.sorted()
     private static let written = ProcessInfo.processInfo.environment["MARTLET_WRITE_GOLDEN"]
     private static let nodeID = "goldenmanageraaaaaaaaaaaaa"
     private static let time = Timestamp(seconds: 1_800_000_000)
 
-    /// What the folders after the first are sealed with.
+    /// The key with which the directories are encrypted.
     private static let key = DataKey(number: 1, bytes: [UInt8](0..<32))
 
     private static let goldenDigest: UInt64 = 14_088_342_331_246_676_055
@@ -140,7 +139,7 @@ import Testing
     /// Of a folder whose key is not the node's nothing is believed, and nothing is taken for damage.
     @Test(.enabled(if: written == nil, "a golden folder is being made")) func anotherKeyIsCalledThat() async throws {
         let copy = try TemporaryDirectory("golden")
-        let folder = try Self.copy(2, to: copy)
+        let folder = try Self.copy(3, to: copy)
         let other = DataKeys(.first())
         #expect(throws: StoreError.self) {
             do { _ = try Store(path: folder + "/state.db", keys: other, schema: ManagerRole.schema) } catch {

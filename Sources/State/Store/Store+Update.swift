@@ -37,12 +37,11 @@ extension Store {
     public func commit(_ transaction: Transaction, through proposer: any Proposer) async throws -> UInt64 {
         var revision = transaction.snapshot.revision
         var position = 0
-        let knowsRecords = proposer.reaches(level: CommandLevel.taskRecords)
-        var next = try transaction.nextCommand(from: &position, knowsRecords: knowsRecords)
+        var next = try transaction.nextCommand(from: &position)
         while let command = next {
             async let answer = proposer.propose(command.encoded)
             // Encoded while the others agree on the one before.
-            next = try transaction.nextCommand(from: &position, knowsRecords: knowsRecords)
+            next = try transaction.nextCommand(from: &position)
             switch try CommandResult(decoding: try await answer) {
             case .applied(let applied, _): revision = applied
             case .conflict(let conflict): throw StoreError(conflict)

@@ -7,7 +7,7 @@ public struct Transaction: Sendable {
     public private(set) var snapshot: Snapshot
     /// The time for `UpdatedAt` of written objects.
     public let now: Timestamp
-    /// The caller of the API who makes these changes. It needs `CommandLevel.users` of all managers.
+    /// The caller of the API who makes these changes.
     public var author: String?
     private let base: Snapshot
     /// The rows as they are to be; nil deletes.
@@ -50,12 +50,21 @@ public struct Transaction: Sendable {
     /// state that it is in.
     public mutating func putLast(_ task: ClusterTask) { _ = record(task, in: snapshot.position(of: ClusterTask.self)) }
 
-    /// Writes tasks again that are stored as JSON, unchanged, so that they become records.
-    public mutating func rewriteJSONTasks(limit: Int) {
-        let table = snapshot.position(of: ClusterTask.self)
-        for entry in snapshot.tables[table].rows where entry.row.taskRecord == nil && count < limit {
-            record(Key(table: table, id: entry.key), entry.row)
+    /// Writes the rows that a `Migration` has converted, until the transaction has `limit` writes.
+    public mutating func rewriteConvertedRows(limit: Int) {
+        for table in snapshot.tables.indices {
+            for entry in snapshot.tables[table].rows where entry.row.isConverted && count < limit {
+                record(Key(table: table, id: entry.key), entry.row)
+            }
         }
+    }
+
+    /// Writes an object that a `Migration` has changed. Its `UpdatedAt` stays.
+    public mutating func rewrite<Object: ClusterObject>(_ object: Object) {
+        let table = snapshot.position(of: Object.self)
+        let row = Row(object, version: object.version.index, encoded: [])
+        record(Key(table: table, id: object.id), row)
+        snapshot.tables[table].put(row)
     }
 
     /// Changes an object in `snapshot` alone, for readers of this transaction; nil removes it. Nothing is written.
@@ -122,62 +131,47 @@ public struct Transaction: Sendable {
 
     /// The transaction as commands, in the order of its writes. Each has at most `limit` writes, and stays below `bytes`
     /// unless a single object is larger.
-    ///
-    /// - Parameter knowsRecords: whether all managers know `CommandLevel.taskRecords`.
-    public func commands(
-        limit: Int = Command.writesLimit, bytes: Int = Command.bytesLimit, knowsRecords: Bool = true
-    ) throws -> [Command] {
+    public func commands(limit: Int = Command.writesLimit, bytes: Int = Command.bytesLimit) throws -> [Command] {
         var commands: [Command] = []
         var position = 0
-        while let command = try nextCommand(
-            from: &position, limit: limit, bytes: bytes, knowsRecords: knowsRecords)
-        {
-            commands.append(command)
-        }
+        while let command = try nextCommand(from: &position, limit: limit, bytes: bytes) { commands.append(command) }
         return commands
     }
 
     /// The command that begins with the write at `position`, which moves on to the next one; nil at the end.
     func nextCommand(
-        from position: inout Int, limit: Int = Command.writesLimit, bytes: Int = Command.bytesLimit, knowsRecords: Bool
+        from position: inout Int, limit: Int = Command.writesLimit, bytes: Int = Command.bytesLimit
     ) throws -> Command? {
         var writes: [ObjectsCommand.Write] = []
         var size = 0
-        var records: TaskRecord.Encoder?
+        var records = TaskRecord.Encoder()
         while position < order.count, writes.count < limit {
-            if knowsRecords, records == nil, base.tables[order[position].table].schema.holdsTasks {
-                records = TaskRecord.Encoder()
-            }
-            let write = try write(of: order[position], &records, knowsRecords: knowsRecords)
+            let write = try write(of: order[position], &records)
             let length = (write.progress ?? write.object)?.count ?? 0
             if !writes.isEmpty, size + length > bytes { break }
             writes.append(write)
             size += length
             position += 1
         }
-        let hasRecords = records != nil || writes.contains { $0.progress != nil }
-        return writes.isEmpty ? nil : ObjectsCommand.command(writes, by: author, hasRecords: hasRecords)
+        return writes.isEmpty ? nil : ObjectsCommand.command(writes, by: author)
     }
 
-    /// - Parameter records: nil if tasks are written as JSON.
-    private func write(
-        of key: Key, _ records: inout TaskRecord.Encoder?, knowsRecords: Bool
-    ) throws -> ObjectsCommand.Write {
+    private func write(of key: Key, _ records: inout TaskRecord.Encoder) throws -> ObjectsCommand.Write {
         let table = base.tables[key.table].schema.name
-        let former = base.tables[key.table].row(key.id)
-        var write = ObjectsCommand.Write(table: table, id: key.id, expected: former?.version ?? 0)
+        let previous = base.tables[key.table].row(key.id)
+        var write = ObjectsCommand.Write(table: table, id: key.id, expected: previous?.version ?? 0)
         guard case .some(let row) = pending[key] else {
             preconditionFailure("a write of \(table) \(key.id) without content")
         }
         guard let row else { return write }
-        if records != nil, table == ClusterTask.table {
+        if table == ClusterTask.table {
             let task = TableSchema.typed(row, ClusterTask.self).object
-            write.progress = try former?.taskRecord?.progress(to: task)
-            if write.progress == nil { write.object = try records?.encode(task) }
+            write.progress = try previous?.taskRecord?.progress(to: task)
+            if write.progress == nil { write.object = try records.encode(task) }
         } else {
-            if knowsRecords, table == Network.table, let former {
+            if table == Network.table, let previous {
                 let network = TableSchema.typed(row, Network.self).object
-                write.progress = try TableSchema.typed(former, Network.self).progress(to: network)
+                write.progress = try TableSchema.typed(previous, Network.self).progress(to: network)
             }
             if write.progress == nil { write.object = try ObjectCoding.encode(row.anyObject) }
         }

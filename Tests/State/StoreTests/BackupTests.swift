@@ -64,43 +64,6 @@ import Testing
         return pieces
     }
 
-    /// What version 1 made of the same.
-    private static func formerBackup(_ store: Store) -> [UInt8] {
-        let (snapshot, position) = store.standing
-        var writer = ByteWriter()
-        writer.raw(BackupFormat.magic)
-        writer.integer(FormerBackup.version)
-        writer.string("c1")
-        for number in [snapshot.revision, position.index, position.term] { writer.integer(number) }
-        writer.integer(start.seconds)
-        var rows: UInt64 = 0
-        for table in snapshot.tables {
-            writer.integer(UInt8(1))
-            writer.string(table.schema.name)
-            for entry in table.rows {
-                writer.integer(UInt8(2))
-                writer.string(entry.key)
-                writer.integer(entry.row.version)
-                writer.data(entry.row.encoded)
-                rows += 1
-            }
-        }
-        for part in snapshot.parts {
-            writer.integer(UInt8(3))
-            writer.string(type(of: part).name)
-            part.forEachRow { id, row in
-                writer.integer(UInt8(4))
-                writer.data(id)
-                writer.data(row)
-                rows += 1
-            }
-        }
-        writer.integer(UInt8(0))
-        writer.integer(rows)
-        writer.raw(Digest.sha256(writer.bytes))
-        return writer.bytes
-    }
-
     private static func read(_ bytes: [UInt8], pieces size: Int = 10_000, schema: Schema = schema) throws -> Backup {
         var rest = bytes[...]
         return try BackupReader.read(schema) {
@@ -136,22 +99,6 @@ import Testing
         #expect(Digest.hex(bytes.prefix(head.count / 2)) == head)
         #expect(Array(bytes.dropFirst(head.count / 2).dropLast(32)) == store.snapshotBytes().bytes)
         #expect(Array(bytes.suffix(32)) == Digest.sha256(bytes.dropLast(32)))
-    }
-
-    @Test func backupOfVersion1IsReadBack() async throws {
-        let store = try await Self.state(rows: 100)
-        let bytes = Self.formerBackup(store)
-        let backup = try Self.read(bytes)
-        #expect(backup.header == Self.header(store) && backup.rows == 301)
-        #expect(backup.snapshot.digestOfRows == store.digest)
-        for count in stride(from: 0, to: bytes.count, by: 9_973) {
-            #expect(throws: StoreError.self) { try Self.read(Array(bytes.prefix(count))) }
-        }
-        for place in stride(from: 0, to: bytes.count, by: 8_191) {
-            var damaged = bytes
-            damaged[place] ^= 0x20
-            #expect(throws: StoreError.self, "byte \(place)") { try Self.read(damaged) }
-        }
     }
 
     @Test func aFileThatIsCutAnywhereIsRefused() async throws {

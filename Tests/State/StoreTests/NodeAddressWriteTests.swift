@@ -15,10 +15,10 @@ import Testing
     }
 
     /// Writes the addresses, checks the row and its bytes, and returns the kind of the command.
-    private func write(_ addresses: [String: String], knowsRecords: Bool = true) throws -> String {
+    private func isWrittenAsProgress(_ addresses: [String: String]) throws -> Bool {
         var transaction = Transaction(store.snapshot, at: start)
         try transaction.put(network(addresses))
-        let command = try #require(try transaction.commands(knowsRecords: knowsRecords).first)
+        let command = try #require(try transaction.commands().first)
         _ = try store.apply(index: store.applied.index + 1, term: 1, command: command.encoded)
         let table = store.snapshot.table(Network.self)
         let row = try #require(table.row("i"))
@@ -26,19 +26,19 @@ import Testing
         expected.version = ObjectVersion(index: row.version)
         #expect(store.snapshot.get(Network.self, "i") == expected)
         #expect(try table.schema.decode(row.encoded, row.version).anyObject as? Network == expected)
-        return command.kind
+        // The operation of the only write: 3 is progress.
+        return command.payload.dropFirst(4).first == 3
     }
 
     @Test func onlyAdditionsAreWrittenWithoutTheOtherAddresses() throws {
         let odd = "m\"}\\"
-        #expect(try write([:]) == "objects")
-        #expect(try write([odd: "1"]) == "objects")
-        #expect(try write([odd: "1", "a": "2", "z": "3"]) == "objects-4")
-        #expect(try write([odd: "1", "a": "2", "z": "3", "b": "4"]) == "objects-4")
-        #expect(try write(["a": "2"]) == "objects")
-        #expect(try write(["a": "9", "b": "4"]) == "objects")
-        #expect(try write(["b": "4", "c": "5", "d": "6"]) == "objects")
-        #expect(try write(["b": "4", "c": "5", "d": "6", "e": "7"], knowsRecords: false) == "objects")
+        #expect(try isWrittenAsProgress([:]) == false)
+        #expect(try isWrittenAsProgress([odd: "1"]) == false)
+        #expect(try isWrittenAsProgress([odd: "1", "a": "2", "z": "3"]) == true)
+        #expect(try isWrittenAsProgress([odd: "1", "a": "2", "z": "3", "b": "4"]) == true)
+        #expect(try isWrittenAsProgress(["a": "2"]) == false)
+        #expect(try isWrittenAsProgress(["a": "9", "b": "4"]) == false)
+        #expect(try isWrittenAsProgress(["b": "4", "c": "5", "d": "6"]) == false)
     }
 
     @Test(arguments: [[:], ["a": "2"]] as [[String: String]])

@@ -121,17 +121,12 @@ import Testing
         }
     }
 
-    /// Rows that a version before blocks wrote stay until they go.
+    /// Rows that are stored outside of blocks stay there until they are removed.
     @Test func earlierRowsStayWhereTheyAre() throws {
         let folder = try TemporaryDirectory("blocks")
         let former = try QueueMember<InRows>(folder.file("state.db"))
         try former.apply(QueueChange.add(1...50, [3]))
         try former.close()
-        do {
-            let database = try SQLiteDatabase(folder.file("state.db"))
-            try database.execute("DROP TABLE part_block; DROP TABLE part_removed")
-            try database.setUserVersion(4)
-        }
         let digest = former.store.digest
         let member = try Member(folder.file("state.db"))
         #expect(member.store.digest == digest && member.rows.count == 50)

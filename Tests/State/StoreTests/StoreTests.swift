@@ -190,7 +190,6 @@ import Testing
         let commands = try transaction.commands()
         #expect(commands.count == 4, "three of three tasks, and the large one alone")
         #expect(commands.dropLast().allSatisfy { $0.encoded.count < Command.bytesLimit })
-        #expect(try commands.map { try ObjectsCommand.tables($0.payload).count }.reduce(0, +) >= 1)
     }
 
     @Test func createdAndDeletedIsNothing() throws {
@@ -255,8 +254,8 @@ import Testing
         let write = ObjectsCommand.Write(table: "node", id: "n1", expected: 7, object: nil)
         let bytes = ObjectsCommand.command([write]).encoded
         #expect(
-            Digest.hex(bytes) == "01" + "07000000" + "6f626a65637473" + "01000000" + "02" + "04000000" + "6e6f6465"
-                + "02000000" + "6e31" + "0700000000000000")
+            Digest.hex(bytes) == "01" + "09000000" + "6f626a656374732d34" + "01000000" + "02" + "04000000" + "6e6f6465"
+                + "02000000" + "6e31" + "0700000000000000" + "00000000")
         let result = CommandResult.applied(revision: 3, output: [9])
         #expect(Digest.hex(result.encoded) == "01" + "0300000000000000" + "01000000" + "09")
         #expect(try CommandResult(decoding: result.encoded) == result)

@@ -5,7 +5,7 @@ import Testing
 
 @testable import Store
 
-/// Tasks as earlier managers write them.
+/// Tasks as releases before 0.5.0 wrote them.
 @Suite struct TaskJSONTests {
     private func row(_ bytes: [UInt8]) throws -> Row<ClusterTask> {
         try TaskJSON.row(bytes, version: 5)
@@ -72,7 +72,8 @@ import Testing
     func progressGivesTheTextOfTheWholeTask(text: String) throws {
         let store = Store()
         func apply(_ kind: String, _ write: ObjectsCommand.Write) throws {
-            let command = Command(kind: kind, payload: Array(ObjectsCommand.command([write]).payload))
+            // These kinds have no author.
+            let command = Command(kind: kind, payload: Array(ObjectsCommand.command([write]).payload.dropLast(4)))
             _ = try store.apply(index: store.applied.index + 1, term: 1, command: command.encoded)
         }
         var task = running(1)

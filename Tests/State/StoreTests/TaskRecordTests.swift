@@ -1,6 +1,5 @@
 import Model
 import Platform
-import Synchronization
 import TestSupport
 import Testing
 
@@ -33,19 +32,28 @@ import Testing
         { $0.spec.containerSpec?.image += "x" }, { $0.replaces = $0.id }, { $0.notBefore = start },
     ]
 
+    /// - Parameter asJSON: writes the tasks as releases before 0.5.0 did.
     @discardableResult private func apply(
-        to store: Store, knowsRecords: Bool = true, _ body: (inout Transaction) throws -> Void
+        to store: Store, asJSON: Bool = false, _ body: (inout Transaction) throws -> Void
     ) throws -> [Command] {
         var transaction = Transaction(store.snapshot, at: start)
         try body(&transaction)
-        let commands = try transaction.commands(knowsRecords: knowsRecords)
+        let commands = try asJSON ? jsonCommands(of: transaction, after: store.snapshot) : transaction.commands()
         for command in commands {
             _ = try store.apply(index: store.applied.index + 1, term: 1, command: command.encoded)
         }
         return commands
     }
 
-    /// The level falls while a manager joins, so both forms can follow each other.
+    private func jsonCommands(of transaction: Transaction, after base: Snapshot) throws -> [Command] {
+        let changed = transaction.snapshot.all(ClusterTask.self) { $0 != base.get(ClusterTask.self, $0.id) }
+        let writes = try changed.map {
+            ObjectsCommand.Write(table: "task", id: $0.id, expected: $0.version.index, object: try ObjectCoding.encode($0))
+        }
+        return writes.isEmpty ? [] : [ObjectsCommand.command(writes)]
+    }
+
+    /// Both forms can follow each other in the log of a previous release.
     @Test func recordsGiveTheSameTasksAsJSON() throws {
         var random = Seeded(80)
         let (json, mixed) = (Store(), Store())
@@ -57,7 +65,7 @@ import Testing
                 )
             }
             for store in [json, mixed] {
-                try apply(to: store, knowsRecords: store === mixed && round % 7 > 0) { transaction in
+                try apply(to: store, asJSON: store === json || round % 7 == 0) { transaction in
                     for (number, change) in steps {
                         var task = transaction.get(ClusterTask.self, "t\(number)") ?? Self.task(number)
                         Self.changes[change](&task)
@@ -86,28 +94,6 @@ import Testing
         #expect(store.snapshotBytes().bytes.count < 1_200 + services * 400 + 200 * 185)
     }
 
-    @Test func snapshotsKeepTheirFormatUntilAllManagersKnowRecords() async throws {
-        let store = Store()
-        let level = Mutex(CommandLevel.taskRecords - 1)
-        let proposer = LevelledProposer(LocalProposer(store), schema: .cluster) { (level.withLock { $0 }, ["host2"]) }
-        for task in [Self.task(1), Self.task(2), Self.running(Self.task(1))] {
-            try await store.update(through: proposer, at: start) { try $0.put(task) }
-        }
-        var conversion = Transaction(store.snapshot, at: start + .seconds(1))
-        conversion.rewriteJSONTasks(limit: 10)
-        let command = try #require(try conversion.commands().first)
-        await #expect(throws: StoreError.self) { try await proposer.propose(command.encoded) }
-        #expect(store.snapshotBytes().bytes[8] == 2)
-
-        level.withLock { $0 = CommandLevel.taskRecords }
-        proposer.reconsider()
-        var expected = store.snapshot.all(ClusterTask.self)
-        let revision = try await store.commit(conversion, through: proposer)
-        for place in expected.indices { expected[place].version.index = revision }
-        #expect(store.snapshot.all(ClusterTask.self) == expected && store.snapshotBytes().bytes[8] == 3)
-        #expect(try apply(to: store) { $0.rewriteJSONTasks(limit: 10) } == [])
-    }
-
     @Test func progressOfAChangedOrRemovedTaskIsAConflict() throws {
         let store = Store()
         try apply(to: store) { try $0.put(Self.task(1)) }
@@ -122,7 +108,7 @@ import Testing
         }
         #expect(try again() == .conflict(Conflict(.missing, table: "task", id: "t1")))
         let other = ObjectsCommand.command(
-            [.init(table: "service", id: "s", expected: 3, progress: [1])], hasRecords: true)
+            [.init(table: "service", id: "s", expected: 3, progress: [1])])
         #expect(throws: StoreError.self) { try store.apply(index: 9, term: 1, command: other.encoded) }
     }
 

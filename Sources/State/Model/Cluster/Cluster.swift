@@ -21,6 +21,8 @@ public struct Cluster: SpecifiedObject {
     public var hasDefaultNetwork: Bool?
     /// True if published ports keep the addresses of their clients on every node. An extra field.
     public var keepsClientAddresses: Bool?
+    /// The number of the last `Migration` that the leader has committed; nil for none. An extra field.
+    public var migration: Int? = Migration.latest
     /// An extra field.
     public var specBase: ObjectVersion? = ObjectVersion()
     /// The trusted root certificates (PEM), under the key `TrustRoot`. Only in the API, never in the state.
@@ -57,6 +59,7 @@ public struct Cluster: SpecifiedObject {
         case autopilot = "Autopilot"
         case hasDefaultNetwork = "DefaultNetwork"
         case keepsClientAddresses = "ClientAddress"
+        case migration = "Migration"
     }
 }
 

@@ -38,7 +38,7 @@ public struct Node: SpecifiedObject {
     public var incarnation: UInt32?
     /// What the node reports about its host, such as an unreachable address. It ends with the messages of `conditions`. An extra field.
     public var problem: String? { didSet { statedFullDisk = nil } }
-    /// An extra field, which earlier releases leave out.
+    /// An extra field; nil for no.
     private var statedFullDisk: Bool?
     /// The faults that its host has reported; nil for none. An extra field.
     public var conditions: [NodeCondition]?
@@ -100,7 +100,7 @@ public struct Node: SpecifiedObject {
 
     /// Whether `problem` includes a full or nearly full disk. Setting `problem` clears it.
     public var hasFullDisk: Bool {
-        get { statedFullDisk ?? ReleasedSentences.isFullDisk(problem) }
+        get { statedFullDisk == true }
         set { statedFullDisk = newValue ? true : nil }
     }
 
@@ -294,16 +294,10 @@ public struct EngineDescription: Codable, Sendable, Equatable {
 public struct NodeStatus: Codable, Sendable, Equatable {
     public var state: NodeState
     /// For people. Setting it clears `reason`.
-    public var message: String? { didSet { statedReason = nil } }
+    public var message: String? { didSet { reason = nil } }
     public var address: String?
-    /// An extra field, which earlier releases leave out.
-    private var statedReason: NodeReason?
-
-    /// What `message` means; nil if programs need not know.
-    public var reason: NodeReason? {
-        get { statedReason ?? message.flatMap(ReleasedSentences.nodeReason) }
-        set { statedReason = newValue }
-    }
+    /// What `message` means; nil if programs need not know. An extra field.
+    public var reason: NodeReason?
 
     public init(state: NodeState, message: String? = nil, address: String? = nil) {
         self.state = state
@@ -315,7 +309,7 @@ public struct NodeStatus: Codable, Sendable, Equatable {
         case state = "State"
         case message = "Message"
         case address = "Addr"
-        case statedReason = "Reason"
+        case reason = "Reason"
     }
 }
 

@@ -205,7 +205,7 @@ public struct UpdateStatus: Codable, Sendable, Equatable {
     public var errorRate: String?
     /// Whether the managers have started this rollback after a failure. An extra field; nil for no.
     public var isAutomaticRollback: Bool?
-    /// An extra field, which earlier releases leave out.
+    /// An extra field; nil for no.
     private var statedRoutine: Bool?
 
     /// The message of an update that runs as planned.
@@ -213,7 +213,7 @@ public struct UpdateStatus: Codable, Sendable, Equatable {
 
     /// Whether `message` only says that it runs. Setting `message` clears it.
     public var isRoutine: Bool {
-        get { statedRoutine ?? ReleasedSentences.isRoutineUpdate(message) }
+        get { statedRoutine == true }
         set { statedRoutine = newValue ? true : nil }
     }
 

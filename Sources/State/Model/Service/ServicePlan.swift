@@ -27,7 +27,7 @@ public struct ServicePlan: Codable, Sendable, Equatable {
 
         /// Whether `reason` says what the task waits for, which is not a node with room.
         public var namesWait: Bool {
-            get { statedWait ?? ReleasedSentences.namesWait(reason) }
+            get { statedWait == true }
             set { statedWait = newValue ? true : nil }
         }
 

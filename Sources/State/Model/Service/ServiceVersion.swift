@@ -45,15 +45,10 @@ public struct ServiceVersion: ClusterObject {
     public var runningTasks: UInt64?
     /// Objects that it names and that were removed, so that nobody can return to it: `secret db-password`.
     public var missing: [String]?
-    private var statedFailure: UpdateFailure?
+    /// Set if an automatic rollback has made it.
+    public var updateFailure: UpdateFailure?
 
     public var name: String? { nil }
-
-    /// Set if an automatic rollback has made it.
-    public var updateFailure: UpdateFailure? {
-        get { statedFailure ?? ReleasedSentences.updateFailure(in: reason) }
-        set { statedFailure = newValue }
-    }
 
     public init(
         of service: Service, number: UInt64, createdAt: Timestamp, author: String?, reason: String, worked: Bool? = nil
@@ -85,6 +80,6 @@ public struct ServiceVersion: ClusterObject {
         case isPresent = "Present"
         case runningTasks = "RunningTasks"
         case missing = "Missing"
-        case statedFailure = "UpdateFailure"
+        case updateFailure = "UpdateFailure"
     }
 }

@@ -73,7 +73,7 @@ extension StackSettings {
 
         /// Whether `problem` is that of `commit`, and not of reading the repository. Setting `problem` clears it.
         public var hasCommitFailed: Bool {
-            get { statedFailedCommit ?? ReleasedSentences.isFailedCommit(problem) }
+            get { statedFailedCommit == true }
             set { statedFailedCommit = newValue ? true : nil }
         }
 

@@ -6,7 +6,7 @@ public struct TaskStatus: Codable, Sendable, Equatable {
     public var state: TaskState
     public var message: String? { didSet { statedAwaitsHealth = nil } }
     /// For people. Setting it clears `reason`.
-    public var error: String? { didSet { statedReason = nil } }
+    public var error: String? { didSet { reason = nil } }
     public var containerStatus: ContainerStatus?
     public var portStatus: PortStatus?
     /// Whether it runs and is unhealthy: its node stops it, and nobody sends it requests any more. Nil for no. An extra field.
@@ -23,19 +23,14 @@ public struct TaskStatus: Codable, Sendable, Equatable {
     public var wasNodeOutOfMemory: Bool?
     /// When `memoryKills` last changed, by the leader's clock. An extra field.
     public var memoryKillsReportedAt: Timestamp?
-    /// Extra fields, which earlier releases leave out.
-    private var statedReason: TaskReason?
+    /// What `error` means; nil if programs need not know. An extra field.
+    public var reason: TaskReason?
+    /// An extra field; nil for no.
     private var statedAwaitsHealth: Bool?
-
-    /// What `error` means; nil if programs need not know.
-    public var reason: TaskReason? {
-        get { statedReason ?? error.flatMap(ReleasedSentences.taskReason) }
-        set { statedReason = newValue }
-    }
 
     /// Whether the container has started, and only its health check or its ports are awaited. Setting `message` clears it.
     public var awaitsHealth: Bool {
-        get { statedAwaitsHealth ?? ReleasedSentences.awaitsHealth(message) }
+        get { statedAwaitsHealth == true }
         set { statedAwaitsHealth = newValue ? true : nil }
     }
 
@@ -64,7 +59,7 @@ public struct TaskStatus: Codable, Sendable, Equatable {
         case memoryKills = "MemoryKills"
         case wasNodeOutOfMemory = "NodeOutOfMemory"
         case memoryKillsReportedAt = "MemoryKillsReportedAt"
-        case statedReason = "Reason"
+        case reason = "Reason"
         case statedAwaitsHealth = "AwaitsHealth"
     }
 

@@ -24,7 +24,7 @@ public struct BackupHeader: Sendable, Equatable {
 ///     the snapshot, as `SnapshotFormat` says
 ///     SHA-256 of every byte before it
 ///
-/// Integers are little endian; strings come after their u32 length. `FormerBackup` is how version 1 looked.
+/// Integers are little endian; strings come after their u32 length.
 enum BackupFormat {
     static let magic = BackupFrame.magic
     static let version: UInt32 = 2

@@ -27,20 +27,14 @@ public enum BackupReader {
         let version = try reader.integer(UInt32.self)
         let backup: Backup
         do {
-            switch version {
-            case FormerBackup.version: backup = try FormerBackup.read(schema, from: &reader)
-            case BackupFormat.version: backup = try readBody(schema, from: &reader)
-            default:
-                throw StoreError(
-                    .unknownKind,
-                    "it has format \(version), this version reads \(FormerBackup.version) and \(BackupFormat.version)"
-                )
+            guard version == BackupFormat.version else {
+                throw StoreError(.unknownKind, "it has format \(version), this version reads \(BackupFormat.version)")
             }
+            backup = try readBody(schema, from: &reader)
             try reader.expectEnd()
         } catch let error as StoreError where error.code == .unknownKind {
             // A bit that flipped may read like something new. Another format may have its digest elsewhere.
-            let isOurs = version == FormerBackup.version || version == BackupFormat.version
-            guard try !isOurs || source.isWholeOnceRead() else { throw damaged }
+            guard try version != BackupFormat.version || source.isWholeOnceRead() else { throw damaged }
             throw StoreError(
                 .unknownKind,
                 "the backup was made by a newer version of clusterd. Restore it with that version or a newer one",

@@ -31,8 +31,7 @@ public struct AppliedChanges {
         if let title = schema.displayName(row), snapshot.tables[index].holder(ofName: title, besides: id) != nil {
             throw Conflict(.nameTaken, table: name, id: id, name: title)
         }
-        snapshot.tables[index].put(row)
-        changes.append(Change(table: name, id: id, old: old, new: row))
+        replace(old, by: row, in: index)
     }
 
     /// Changes the status or the desired state of a task, or adds node addresses to a network. It must have the version `expected`.
@@ -48,8 +47,14 @@ public struct AppliedChanges {
         } else {
             throw StoreError(.malformed, "\(name) \(id) is written as a whole only")
         }
-        snapshot.tables[index].put(row)
-        changes.append(Change(table: name, id: id, old: old, new: row))
+        replace(old, by: row, in: index)
+    }
+
+    private mutating func replace(_ old: (any AnyRow)?, by written: any AnyRow, in table: Int) {
+        let steps = snapshot.pendingMigrations
+        let row = steps.isEmpty ? written : written.converted(by: steps) ?? written
+        snapshot.tables[table].put(row)
+        changes.append(Change(table: snapshot.tables[table].schema.name, id: row.id, old: old, new: row))
     }
 
     /// Removes the object; `expected` as in `put`, and nothing happens where it is gone already and nil was given.

@@ -1,21 +1,22 @@
 internal import Model
 internal import Platform
 
-/// Writes of objects, each naming the version it saw; all are applied or none. The kind `objects` has whole objects only; `objects-2`
-/// also has the progress of tasks, and `objects-3` the name of the author as a string after the last write. In `objects-4`, tasks and
-/// their progress are binary (`TaskRecord`), the progress of a network adds addresses of nodes, and the author may be empty.
+/// Writes of objects, each naming the version it saw; all are applied or none. The name of the author follows the last write, and may be
+/// empty. Tasks and their progress are binary (`TaskRecord`), and the progress of a network adds addresses of nodes.
 ///
 /// `count u32`, then for each: `operation u8 (1 put, 2 delete, 3 progress), table string, id string, expected version u64
 /// (0: must not exist)`, then for a put the object's bytes, and for progress those of the change.
 struct ObjectsCommand: CommandKind {
-    static let whole = ObjectsCommand(name: "objects", level: CommandLevel.first)
-    static let withProgress = ObjectsCommand(name: "objects-2", level: CommandLevel.taskProgress)
-    static let withAuthor = ObjectsCommand(name: "objects-3", level: CommandLevel.users)
-    static let withRecords = ObjectsCommand(name: "objects-4", level: CommandLevel.taskRecords)
-    static let all = [whole, withProgress, withAuthor, withRecords]
+    static let current = ObjectsCommand(name: "objects-4")
+    /// With the kinds in the logs of previous releases.
+    static let all: [ObjectsCommand] = [
+        current, ObjectsCommand(name: "objects-3"), ObjectsCommand(name: "objects-2", hasAuthor: false),
+        ObjectsCommand(name: "objects", hasAuthor: false, hasProgress: false),
+    ]
 
     let name: String
-    let level: Int
+    private(set) var hasAuthor: Bool = true
+    private(set) var hasProgress: Bool = true
 
     struct Write: Sendable, Equatable {
         var table: String
@@ -27,7 +28,7 @@ struct ObjectsCommand: CommandKind {
         var progress: [UInt8]?
     }
 
-    static func command(_ writes: [Write], by author: String? = nil, hasRecords: Bool = false) -> Command {
+    static func command(_ writes: [Write], by author: String? = nil) -> Command {
         var writer = ByteWriter()
         writer.integer(UInt32(writes.count))
         for write in writes {
@@ -37,9 +38,8 @@ struct ObjectsCommand: CommandKind {
             writer.integer(write.expected)
             if let content = write.progress ?? write.object { writer.data(content) }
         }
-        if hasRecords || author != nil { writer.string(author ?? "") }
-        let kind = hasRecords ? withRecords : author != nil ? withAuthor : whole
-        return Command(kind: kind.name, payload: writer.bytes)
+        writer.string(author ?? "")
+        return Command(kind: current.name, payload: writer.bytes)
     }
 
     func apply(_ payload: ArraySlice<UInt8>, to state: inout AppliedChanges) throws -> [UInt8] {
@@ -53,29 +53,15 @@ struct ObjectsCommand: CommandKind {
             switch operation {
             case 1: try state.put(table: table, id: id, expected: expected, object: try reader.data(), &records)
             case 2: try state.delete(table: table, id: id, expected: expected)
-            case 3 where level >= CommandLevel.taskProgress:
+            case 3 where hasProgress:
                 try state.advance(table: table, id: id, expected: expected, progress: try reader.data())
             default: throw StoreError(.malformed, "an unknown operation \(operation) on \(table) \(id)")
             }
         }
-        if level >= CommandLevel.users, case let author = try reader.string(), !author.isEmpty {
+        if hasAuthor, case let author = try reader.string(), !author.isEmpty {
             state.attribute(to: author)
         }
         guard reader.isAtEnd else { throw StoreError(.malformed, "bytes after the last write") }
         return []
-    }
-
-    /// The tables that it writes to.
-    static func tables(_ payload: ArraySlice<UInt8>) throws -> Set<String> {
-        var reader = ByteReader(payload)
-        var tables: Set<String> = []
-        for _ in 0..<(try reader.integer(UInt32.self)) {
-            let hasContent = try reader.integer(UInt8.self) != 2
-            tables.insert(try reader.string())
-            try reader.skip()
-            _ = try reader.integer(UInt64.self)
-            if hasContent { try reader.skip() }
-        }
-        return tables
     }
 }

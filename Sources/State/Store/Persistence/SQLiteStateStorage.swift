@@ -9,8 +9,8 @@ public import Platform
 final class SQLiteStateStorage: StateStorage, @unchecked Sendable {
     /// The layout of the tables; an unknown one is refused.
     static let format = 6
-    /// Format 5 has no records of tasks, and this one no blocks either. Their rows stay as they are until they change.
-    private static let formatBeforeBlocks = 4
+    /// Format 5 has the same tables, with all tasks as JSON.
+    private static let oldestFormat: Int = 5
 
     private var database: SQLiteDatabase?
     private let keys: DataKeys
@@ -20,7 +20,7 @@ final class SQLiteStateStorage: StateStorage, @unchecked Sendable {
     private let path: String
     private var isClosed = false
 
-    /// Opens or makes the database; one of the plain formats is replaced by a sealed one. One that SQLite cannot read is made anew:
+    /// Opens or makes the database. One that SQLite cannot read is replaced by an empty one:
     /// snapshot and log bring back what it should have been.
     init(path: String, keys: DataKeys) throws {
         self.path = path
@@ -28,19 +28,17 @@ final class SQLiteStateStorage: StateStorage, @unchecked Sendable {
         sealing = RowSealing(keys)
         blocks = RowBlocks(sealing)
         do {
-            database = try Self.connect(path, keys)
+            database = try Self.connect(path)
         } catch let error as StoreError where error.isUnreadable {
             Store.noteDamage(error)
             try startAnew()
         }
     }
 
-    private static func connect(_ path: String, _ keys: DataKeys) throws -> SQLiteDatabase {
+    private static func connect(_ path: String) throws -> SQLiteDatabase {
         do {
             let found = try Files.exists(path) ? SQLiteDatabase(path).userVersion() : 0
-            if PlainDatabase.formats.contains(found) {
-                try PlainDatabase.seal(path, keys)
-            } else if found != 0, !(formatBeforeBlocks...format).contains(found) {
+            if found != 0, !(oldestFormat...format).contains(found) {
                 throw StoreError(
                     .database,
                     "\(path) has format \(found), which this version does not support. Use the version that wrote it")
@@ -54,8 +52,6 @@ final class SQLiteStateStorage: StateStorage, @unchecked Sendable {
             return database
         } catch let error as SQLiteError {
             throw StoreError(.database, "cannot open the state in \(path)", cause: error)
-        } catch let error as SystemError {
-            throw StoreError(.database, "cannot seal the state in \(path)", cause: error)
         }
     }
 
@@ -80,10 +76,10 @@ final class SQLiteStateStorage: StateStorage, @unchecked Sendable {
 
     func startAnew() throws {
         database = nil
-        try PlainDatabase.remove(path)
+        for name in [path, path + "-wal", path + "-shm"] where Files.exists(name) { try Files.unlink(name) }
         sealing = RowSealing(keys)
         blocks = RowBlocks(sealing)
-        let made = try Self.connect(path, keys)
+        let made = try Self.connect(path)
         try sealing.open(in: made)
         database = made
     }
@@ -130,7 +126,6 @@ final class SQLiteStateStorage: StateStorage, @unchecked Sendable {
             let value = try unseal(row.blob(2), RowSealing.place(part: part, id: id), "a row of \(part)")
             try snapshot.parts[index].load(id: id, row: value)
         }
-        // All of what a version before blocks has left is older.
         try blocks.forEachRow(in: database) { part, id, row in
             guard let index = schema.partIndex(part) else {
                 throw StoreError(.unknownKind, "part \(part) in \(path) is not known to this version")
@@ -143,6 +138,7 @@ final class SQLiteStateStorage: StateStorage, @unchecked Sendable {
                 throw StoreError(.damaged, "the rows in \(path) are not those that were written there")
             }
         }
+        try snapshot.convertRows()
         return (snapshot, LogPosition(index: position.index, term: position.term))
     }
 
@@ -178,12 +174,12 @@ final class SQLiteStateStorage: StateStorage, @unchecked Sendable {
     }
 
     private func writePosition(
-        index: UInt64, term: UInt64, revision: UInt64, digest: UInt64?, to database: SQLiteDatabase
+        index: UInt64, term: UInt64, revision: UInt64, digest: UInt64, to database: SQLiteDatabase
     ) throws {
         let place = RowSealing.place(digestAt: index, term: term, revision: revision)
         try database.prepare("INSERT OR REPLACE INTO position VALUES (1, ?, ?, ?, ?)").run([
             .integer(index), .integer(term), .integer(revision),
-            digest.map { .blob(sealing.seal(Self.bytes(of: $0), place)) } ?? .null,
+            .blob(sealing.seal(Self.bytes(of: digest), place)),
         ])
     }
 
@@ -258,32 +254,6 @@ final class SQLiteStateStorage: StateStorage, @unchecked Sendable {
             }
         }
         try sealing.removeOthers(in: database)
-    }
-
-    /// Takes over all rows of a plain database.
-    func copy(from plain: SQLiteDatabase, format: Int) throws {
-        let database = try open()
-        try sealing.open(in: database)
-        try sealing.begin(in: database)
-        try database.transaction {
-            let put = try database.prepare("INSERT INTO row VALUES (?, ?, ?, ?)")
-            try plain.prepare("SELECT tbl, id, version, object FROM row").forEachRow { row in
-                try put.run(values(row.text(0), row.text(1), UInt64(bitPattern: row.integer(2)), row.blob(3)))
-            }
-            if format > 1 {
-                let put = try database.prepare("INSERT INTO part_row VALUES (?, ?, ?)")
-                try plain.prepare("SELECT part, id, row FROM part_row").forEachRow { row in
-                    try put.run(values(row.text(0), row.blob(1), row.blob(2)))
-                }
-            }
-            let digest = format > 2 ? "rows_digest" : "NULL"
-            try plain.prepare("SELECT log_index, term, revision, \(digest) FROM position").forEachRow { row in
-                try writePosition(
-                    index: UInt64(bitPattern: row.integer(0)), term: UInt64(bitPattern: row.integer(1)),
-                    revision: UInt64(bitPattern: row.integer(2)),
-                    digest: row.isNull(3) ? nil : UInt64(bitPattern: row.integer(3)), to: database)
-            }
-        }
     }
 
     func makeDurable() throws {

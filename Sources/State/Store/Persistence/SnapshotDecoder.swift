@@ -18,7 +18,7 @@ struct SnapshotDecoder {
             throw StoreError(.malformed, "not a snapshot of the state")
         }
         let version = try reader.integer(UInt32.self)
-        guard (SnapshotFormat.versionBeforeParts...SnapshotFormat.version).contains(version) else {
+        guard (SnapshotFormat.oldestVersion...SnapshotFormat.version).contains(version) else {
             throw StoreError(.unknownKind, "snapshot version \(version) is not known to this version")
         }
         snapshot.revision = try reader.integer()
@@ -27,26 +27,25 @@ struct SnapshotDecoder {
             let table = try table(named: try reader.string())
             for _ in 0..<(try reader.integer(UInt64.self)) { try readRow(of: table, from: &reader) }
         }
-        if version > SnapshotFormat.versionBeforeParts {
-            for _ in 0..<(try reader.integer(UInt32.self)) {
-                let index = try part(named: try reader.string())
-                var part = snapshot.parts[index]
-                snapshot.parts[index] = AbsentPart()
-                while try reader.integer(UInt8.self) == 1 {
-                    try part.load(id: try reader.data(), row: try reader.data())
-                    rows += 1
-                }
-                snapshot.parts[index] = part
+        for _ in 0..<(try reader.integer(UInt32.self)) {
+            let index = try part(named: try reader.string())
+            var part = snapshot.parts[index]
+            snapshot.parts[index] = AbsentPart()
+            while try reader.integer(UInt8.self) == 1 {
+                try part.load(id: try reader.data(), row: try reader.data())
+                rows += 1
             }
+            snapshot.parts[index] = part
         }
         let expected = reader.checksumSoFar
         guard try reader.integer(UInt32.self) == expected else {
             throw StoreError(.malformed, "the snapshot's checksum does not match")
         }
+        try snapshot.convertRows()
         return StoredState(snapshot, at: position)
     }
 
-    mutating func readRow(of table: Int, from reader: inout PieceReader) throws {
+    private mutating func readRow(of table: Int, from reader: inout PieceReader) throws {
         let id = try reader.string()
         let version: UInt64 = try reader.integer()
         let row = try snapshot.tables[table].schema.decode(try reader.data(), version, &records)
@@ -59,17 +58,12 @@ struct SnapshotDecoder {
         rows += 1
     }
 
-    mutating func readRow(ofPart index: Int, from reader: inout PieceReader) throws {
-        try snapshot.parts[index].load(id: try reader.data(), row: try reader.data())
-        rows += 1
-    }
-
-    func table(named name: String) throws -> Int {
+    private func table(named name: String) throws -> Int {
         guard let index = snapshot.schema.tableIndex(name) else { throw Self.unknown("table", name) }
         return index
     }
 
-    func part(named name: String) throws -> Int {
+    private func part(named name: String) throws -> Int {
         guard let index = snapshot.schema.partIndex(name) else { throw Self.unknown("part", name) }
         return index
     }
@@ -78,7 +72,4 @@ struct SnapshotDecoder {
     private static func unknown(_ what: String, _ name: String) -> StoreError {
         StoreError(.unknownKind, "there is a \(what) \(name.prefix(80)), which this version does not know")
     }
-
-    /// For `FormerBackup`, whose header is not the snapshot's.
-    mutating func begin(at revision: UInt64) { snapshot.revision = revision }
 }

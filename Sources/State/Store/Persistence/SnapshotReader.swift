@@ -15,7 +15,7 @@ public struct SnapshotReader: Sendable {
     /// Where in the log the state stands.
     public let position: LogPosition
     private let snapshot: Snapshot
-    /// Tables and parts with rows. Earlier versions do not know all of them, and there are rows only if all managers know them.
+    /// Only tables and parts with rows: a new one has none during an upgrade, so the last release can read the snapshot.
     private let tables: [Table]
     private let parts: [any StatePart]
     private var place = Place.head
@@ -50,8 +50,7 @@ public struct SnapshotReader: Sendable {
 
     private mutating func writeHead(_ writer: inout ByteWriter) {
         writer.raw(SnapshotFormat.magic)
-        let hasRecords = tables.contains { $0.schema.holdsTasks && $0.rows.contains { $0.row.taskRecord != nil } }
-        writer.integer(hasRecords ? SnapshotFormat.version : SnapshotFormat.versionBeforeRecords)
+        writer.integer(SnapshotFormat.version)
         writer.integer(snapshot.revision)
         writer.integer(position.index)
         writer.integer(position.term)

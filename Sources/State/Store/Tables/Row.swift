@@ -13,6 +13,11 @@ public protocol AnyRow: AnyObject, Sendable {
     var hash: UInt64 { get }
     /// The object as table code sees it, for callers that do not know its type.
     var anyObject: any ClusterObject { get }
+    /// True if a `Migration` has changed it since it was read, so that it has to be written again.
+    var isConverted: Bool { get }
+
+    /// The row with the same bytes and the converted object; nil if the steps change nothing.
+    func converted(by steps: ArraySlice<Migration>) -> (any AnyRow)?
 }
 
 /// A row of one table.
@@ -20,13 +25,11 @@ public final class Row<Object: ClusterObject>: AnyRow {
     /// What the row keeps to give back its bytes.
     enum Form {
         case json([UInt8])
-        case taskJSON(TaskJSON)
         case taskRecord(TaskRecord)
 
         var bytes: [UInt8] {
             switch self {
             case .json(let bytes): bytes
-            case .taskJSON(let text): text.bytes
             case .taskRecord(let record): record.encoded
             }
         }
@@ -37,6 +40,7 @@ public final class Row<Object: ClusterObject>: AnyRow {
     public let id: String
     public let version: UInt64
     public let hash: UInt64
+    public let isConverted: Bool
     let form: Form
 
     /// Stamps the object with the revision.
@@ -44,8 +48,9 @@ public final class Row<Object: ClusterObject>: AnyRow {
         self.init(object, version: version, form: .json(encoded))
     }
 
-    init(_ object: consuming Object, version: UInt64, form: Form) {
+    init(_ object: consuming Object, version: UInt64, form: Form, isConverted: Bool = false) {
         id = object.id
+        self.isConverted = isConverted
         self.version = version
         hash = RowHash.of(form.bytes, id: id, version: version, in: Object.table)
         self.form = form
@@ -56,6 +61,13 @@ public final class Row<Object: ClusterObject>: AnyRow {
     public var encoded: [UInt8] { form.bytes }
     public var anyObject: any ClusterObject { object }
     public var taskRecord: TaskRecord? { if case .taskRecord(let record) = form { record } else { nil } }
+
+    public func converted(by steps: ArraySlice<Migration>) -> (any AnyRow)? {
+        var next = object
+        for step in steps { step.convert(&next) }
+        let needsRecord = Object.self == ClusterTask.self && taskRecord == nil && steps.contains(.taskRecords)
+        return needsRecord || next != object ? Row(next, version: version, form: form, isConverted: true) : nil
+    }
 }
 
 /// The row of a task has the form of the command that wrote it last, so all managers have the same bytes.
@@ -70,8 +82,7 @@ extension Row<ClusterTask> {
     func advanced(by progress: [UInt8], version: UInt64) throws -> Row {
         switch form {
         case .taskRecord(let record): try Self.row { try record.advanced(by: progress, version: version) }
-        case .taskJSON(let text): try TaskJSON.row(text.advanced(by: progress), version: version)
-        case .json: throw StoreError(.malformed, "task \(id) is written as a whole only")
+        case .json(let text): try TaskJSON.row(TaskJSON.advance(text, by: progress), version: version)
         }
     }
 

@@ -86,7 +86,7 @@ struct JoinClient: Sendable {
             case .refused(let reason, let isFinal):
                 let refusal = HTTPError(.forbidden, reason)
                 // The other managers need not see the token.
-                if isFinal ?? ReleasedSentences.isInvalidJoinToken(reason) { throw FinalRefusal(error: refusal) }
+                if isFinal == true { throw FinalRefusal(error: refusal) }
                 throw refusal
             case .admitted(let answer):
                 isAccepted = true

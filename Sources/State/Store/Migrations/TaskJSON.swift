@@ -1,48 +1,29 @@
 internal import Model
 
-/// The text of a task as managers below `CommandLevel.taskRecords` write it. Digests and snapshots need its very bytes.
-struct TaskJSON: Sendable {
-    private static let specMember = Array(#""Spec":"#.utf8)
-    private static let noSpec = Array("{}".utf8)
+/// Reads tasks as releases before 0.5.0 wrote them to logs, snapshots and databases. Digests need the exact bytes.
+enum TaskJSON {
     /// The members of a task's progress, in the order of both texts.
     private static let progressMembers = ["DesiredState", "Status", "UpdatedAt", "Version"].map {
         Array("\"\($0)\":".utf8)
     }
 
-    /// The text with `noSpec` at `position`. There may be a hundred thousand tasks of a few specifications.
-    private let rest: [UInt8]
-    private let position: Int
-    private let spec: SharedJSON<Shared<TaskSpec>>
-
-    var bytes: [UInt8] { Array(rest[..<position]) + spec.text + Array(rest[(position + Self.noSpec.count)...]) }
-
     static func row(_ bytes: [UInt8], version: UInt64) throws -> Row<ClusterTask> {
-        guard let range = range(of: specMember, in: bytes) else {
-            return Row(try ObjectCoding.decode(ClusterTask.self, from: bytes), version: version, encoded: bytes)
-        }
-        let text = TaskJSON(
-            rest: Array(bytes[..<range.lowerBound]) + noSpec + Array(bytes[range.upperBound...]),
-            position: range.lowerBound,
-            spec: try ObjectCoding.decoding { try TaskRecord.specs.shared(Array(bytes[range])) })
-        var task = try ObjectCoding.decode(ClusterTask.self, from: text.rest)
-        task.sharedSpec = text.spec.value
-        return Row(task, version: version, form: .taskJSON(text))
+        Row(try ObjectCoding.decode(ClusterTask.self, from: bytes), version: version, encoded: bytes)
     }
 
-    /// The text with the values of `progress`, which is a JSON object with the `progressMembers`.
-    func advanced(by progress: [UInt8]) throws -> [UInt8] {
-        let former = bytes
+    /// The text of a task with the values of `progress`, which is a JSON object with the `progressMembers`.
+    static func advance(_ previous: [UInt8], by progress: [UInt8]) throws -> [UInt8] {
         var text: [UInt8] = []
         var (place, progressPlace) = (0, 0)
         for member in Self.progressMembers {
-            guard let old = Self.range(of: member, in: former, from: place),
+            guard let old = Self.range(of: member, in: previous, from: place),
                 let new = Self.range(of: member, in: progress, from: progressPlace)
             else { throw StoreError(.malformed, "the progress of a task is incomplete") }
-            text += former[place..<old.lowerBound]
+            text += previous[place..<old.lowerBound]
             text += progress[new]
             (place, progressPlace) = (old.upperBound, new.upperBound)
         }
-        return text + former[place...]
+        return text + previous[place...]
     }
 
     /// Where the value of an object's own member stands; nil where there is none.
@@ -50,7 +31,7 @@ struct TaskJSON: Sendable {
     /// - Parameters:
     ///   - member: its name as it is written, with quotes and colon.
     ///   - start: the beginning of the text, or the end of an earlier member's value.
-    private static func range(of member: [UInt8], in bytes: [UInt8], from start: Int = 0) -> Range<Int>? {
+    private static func range(of member: [UInt8], in bytes: [UInt8], from start: Int) -> Range<Int>? {
         bytes.withUnsafeBufferPointer { bytes in
             var (depth, isInString, value) = (start == 0 ? 0 : 1, false, -1)
             var index = start
