@@ -40,7 +40,7 @@ extension TaskStateMachine {
             let error = postStart.failure ?? "ended before \(work)"
             return become(.failed, "started", error: "task: \(error)", exit: exit, at: now)
         }
-        let isLost = exit.isLost ?? exit.error.map(ReleasedSentences.isLostContainer) ?? false
+        let isLost = exit.isLost == true
         if exit.code == 0 {
             guard let error = exit.error else {
                 return become(

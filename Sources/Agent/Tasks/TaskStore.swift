@@ -70,10 +70,8 @@ final class TaskStore {
         return try database.prepare("SELECT task, status, id FROM tasks ORDER BY id")
             .rows { row -> (task: ClusterTask, status: TaskStatus)? in
                 do {
-                    return (
-                        try JSON.decode(ClusterTask.self, from: row.blob(0)),
-                        try JSON.decode(TaskStatus.self, from: row.blob(1))
-                    )
+                    let status = try JSON.decode(TaskStatus.self, from: row.blob(1))
+                    return (try JSON.decode(ClusterTask.self, from: row.blob(0)), Migration.withReasons(status) ?? status)
                 } catch {
                     log.error(
                         "the record of a task is damaged",

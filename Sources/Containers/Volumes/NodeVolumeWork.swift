@@ -108,7 +108,7 @@ public actor NodeVolumeWork {
     public func take(_ orders: VolumeOrders) async {
         if orders.folders != self.orders?.folders { parts.volumes.store.wakeListener() }
         self.orders = orders
-        parts.volumes.needs = orders.needs.map { .known($0) } ?? .guessed
+        parts.volumes.needs = orders.needs.map { .known($0) } ?? .unknown
         let ids = Set(orders.operations.map(\.id))
         (steps, memories) = (steps.filter { ids.contains($0.key) }, memories.filter { ids.contains($0.key) })
         received.withLock { $0 = $0.filter { ids.contains($0.key) } }

@@ -10,15 +10,9 @@ public protocol Proposer: Sendable {
 
     /// Proposes without a task. Returns false, and does nothing, if the caller has to use `propose`.
     func tryPropose(_ command: [UInt8], completion: @escaping Completion) -> Bool
-
-    /// Whether all who apply what is proposed know the kinds of the `CommandLevel`.
-    func reaches(level: Int) -> Bool
 }
 
 extension Proposer {
     /// False: the caller has to use `propose`.
     public func tryPropose(_ command: [UInt8], completion: @escaping Completion) -> Bool { false }
-
-    /// Nobody of an earlier version is there.
-    public func reaches(level: Int) -> Bool { true }
 }

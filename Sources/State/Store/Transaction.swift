@@ -67,16 +67,6 @@ public struct Transaction: Sendable {
         snapshot.tables[table].put(row)
     }
 
-    /// Changes an object in `snapshot` alone, for readers of this transaction; nil removes it. Nothing is written.
-    public mutating func assume<Object: ClusterObject>(_ object: Object?, for id: String) {
-        let index = snapshot.position(of: Object.self)
-        if let object {
-            snapshot.tables[index].put(Row(object, version: object.version.index, encoded: []))
-        } else if snapshot.tables[index].row(id) != nil {
-            snapshot.tables[index].remove(id)
-        }
-    }
-
     /// Notes the write, and returns its row; nil where it would change nothing.
     private mutating func record<Object: ClusterObject>(_ object: Object, in table: Int) -> Row<Object>? {
         var object = object

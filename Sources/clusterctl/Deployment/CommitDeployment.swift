@@ -174,7 +174,7 @@ struct CommitDeployment {
         {
             release.keepsChanges = true
         }
-        release.restoreOnFailure(variableUndo)
+        release.variableUndo = variableUndo
         release.source = source
         release.reason = reason
         release.basis = ReleaseSpec.Basis(settings.stack, newest: releases.last)

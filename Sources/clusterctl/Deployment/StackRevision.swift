@@ -31,7 +31,7 @@ struct StackRevision {
                 throw Failure("\(error)")
             }
             release.timeoutNanoseconds = timeout ?? release.timeoutNanoseconds
-            release.restoreOnFailure(undo)
+            release.variableUndo = undo
             let deployment = StackDeployment(release, files: .none, arguments)
             guard !isPlan else {
                 try await deployment.plan(in: session)

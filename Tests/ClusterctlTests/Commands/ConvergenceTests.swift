@@ -205,7 +205,7 @@ import Testing
 
     @Test func saysWhyAnUpdateStopsTasksFirst() {
         var service = service(.replicated(1))
-        service.updateStatus = UpdateStatus(state: "updating", message: "update in progress")
+        service.updateStatus = .routine("updating", startedAt: .zero)
         let running = [task("a", 1, .running, on: "n1")]
         #expect(judge(service, running).note == nil)
         service.updateStatus?.message = "old tasks stop before new ones start"

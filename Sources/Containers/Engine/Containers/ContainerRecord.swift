@@ -71,7 +71,7 @@ public struct ContainerExit: Codable, Sendable, Equatable {
     public var at: Timestamp
     /// Why the code does not tell how its work ended, if so.
     public var error: String?
-    /// True if it went down with its node. Records of earlier releases say so only in `error`.
+    /// True if it went down with its node.
     public var isLost: Bool?
     /// True if a user has stopped the container of a task.
     public var isByUser: Bool?

@@ -1,4 +1,5 @@
 import FoundationEssentials
+import Model
 import Platform
 
 /// The node's containers as they survive a restart of the daemon.
@@ -58,7 +59,9 @@ final class ContainerStore {
     func all() throws -> [ContainerRecord] {
         try database.prepare("SELECT id, record FROM containers ORDER BY id").rows { row -> ContainerRecord? in
             do {
-                return try JSON.decode(StoredContainer.self, from: row.blob(1)).record
+                var stored = try JSON.decode(StoredContainer.self, from: row.blob(1))
+                if stored.exit?.error.map(Migration.isLostContainer) == true { stored.exit?.isLost = true }
+                return stored.record
             } catch {
                 log.error(
                     "the record of a container is damaged, removing the container",

@@ -4,8 +4,6 @@ package import Model
 package enum ServiceNeeds: Sendable {
     /// The leader's last answer. It is empty outside of a cluster.
     case known(VolumeNeeds)
-    /// The leader runs an earlier version, so the labels of a volume decide.
-    case guessed
     /// The node has not heard from a leader since the daemon started, as when it is locked or cut off.
     case unknown
 
@@ -14,7 +12,6 @@ package enum ServiceNeeds: Sendable {
         if volume.setAside != nil { return true }
         switch self {
         case .known(let needs): return needs.named.contains(volume.name)
-        case .guessed: return volume.owner != nil || volume.labels[StackLabel.name] != nil
         case .unknown: return volume.owner != nil || !volume.isAnonymous
         }
     }

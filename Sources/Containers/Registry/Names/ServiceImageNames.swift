@@ -59,21 +59,18 @@ package struct ServiceImageNames: Sendable {
 
     private let images: ClusterImages
     private let leader: HTTPHandler
-    private let takesDigests: @Sendable () async -> Bool
     private let pushed: @Sendable (ImageReference) async -> String?
     private let silent: SilentRegistries
 
     /// - Parameters:
     ///   - leader: forwards a request of the Engine API to the leader.
-    ///   - takesDigests: whether all managers accept digests in the images of services.
     ///   - pushed: the digest of an image in the cluster's own registry; nil for an image of another registry.
     package init(
-        images: ClusterImages, leader: @escaping HTTPHandler, takesDigests: @escaping @Sendable () async -> Bool,
+        images: ClusterImages, leader: @escaping HTTPHandler,
         pushed: @escaping @Sendable (ImageReference) async -> String?
     ) {
         self.images = images
         self.leader = leader
-        self.takesDigests = takesDigests
         self.pushed = pushed
         silent = SilentRegistries(clock: images.time)
     }
@@ -122,9 +119,6 @@ package struct ServiceImageNames: Sendable {
     /// The digest of a name, as docker's client asks for it before it creates a service (`GET
     /// /distribution/{name}/json`). Images that were built or loaded in the cluster are in no registry.
     package func describe(_ name: String, _ credentials: RegistryCredentials?) async throws -> Registries.Description {
-        guard await takesDigests() else {
-            throw HTTPError(.serviceUnavailable, "images get digests once all managers are upgraded")
-        }
         let reference = try ImageReference(name)
         guard reference.digest == nil else { return try await images.registries.describe(reference, credentials) }
         if let digest = await pushed(reference).flatMap({ ContentDigest($0) }) {
@@ -166,7 +160,6 @@ package struct ServiceImageNames: Sendable {
         guard given.peer.nodeID == nil else { return (given, nil) }
         var request = given
         request.headers[PinnedImage.field] = nil
-        guard await takesDigests() else { return (request, nil) }
         let body = try await given.body.collect(upTo: ServiceSpec.byteLimit)
         request.body = HTTPBody(body)
         guard let spec = try? HTTPJSON.decode(Spec.self, from: body), let name = spec.task?.container?.image,

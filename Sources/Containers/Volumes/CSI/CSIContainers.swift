@@ -19,7 +19,7 @@ public enum CSIContainers {
             container.mounts[place].type = "volume"
             (container.mounts[place].source, container.mounts[place].volume) = (engineName(of: mount.source ?? ""), use)
         }
-        // A leader of an earlier version has not checked who may set the label.
+        // A service from before 0.3.0 may have the label without the permission for it.
         guard let name = task.labels?[Label.csiPlugin.name], task.spec.containerSpec?.mayMount == true else { return }
         var shared = ContainerMount(type: "volume", source: pluginPrefix + name, target: folder)
         (shared.volume, shared.propagation) = (use, "rshared")

@@ -130,7 +130,7 @@ package struct StackCheck {
         do {
             return try await engine.fetch(
                 [String: ServicePlan].self, ["cluster", "services", "plans"], method: .post, json: deployment)
-        } catch let error as EngineError where [403, 404, 405, 413].contains(error.status) {
+        } catch let error as EngineError where [403, 413].contains(error.status) {
             return [:]
         }
     }
@@ -144,8 +144,8 @@ package struct StackCheck {
             objections = try await engine.fetch(
                 [DeploymentObjection].self, ["cluster", "services", "check"], query: query, method: .post,
                 json: try request())
-        } catch let error as EngineError where error.isAboutSettings || [403, 404, 405, 413].contains(error.status) {
-            // Older managers do not have the route, or do not let tokens use it. Or they cannot read one of the specs.
+        } catch let error as EngineError where error.isAboutSettings || [403, 413].contains(error.status) {
+            // The caller may only read, the request is too large, or one of the specs cannot be read.
             return false
         }
         try report(objections)
@@ -188,8 +188,8 @@ package struct StackCheck {
             } catch let error as EngineError where error.isAboutSettings {
                 // A member of a group is judged by its main service, which may be still to come or to change.
                 if reportsRefusals, spec.group == nil { objections.append(DeploymentObjection(service: spec, error)) }
-            } catch let error as EngineError where [403, 404, 405].contains(error.status) {
-                // The oldest managers plan nothing.
+            } catch let error as EngineError where [403, 404].contains(error.status) {
+                // The caller may not plan this service, or it was removed meanwhile.
                 continue
             }
         }

@@ -33,7 +33,7 @@ package struct StackState: Sendable {
     /// The same, with `failed` and `releases`.
     package static func load(_ engine: EngineClient, of stack: String) async throws -> StackState {
         var state = try await load(engine)
-        state.releases = try await engine.releasesIfKept(of: stack)
+        state.releases = try await engine.releases(of: stack)
         let suspects = state.services(of: stack).filter { $0.mayHaveGivenUp || $0.updateStatus?.state == "paused" }.map(
             \.id)
         guard !suspects.isEmpty, let readings = try? await ServiceReading.load(suspects, of: stack, engine) else {

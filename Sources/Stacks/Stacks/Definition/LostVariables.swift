@@ -46,7 +46,7 @@ extension EngineClient {
         let running = try await services(inStack: definition.stack.name).map(\.spec)
         guard !running.isEmpty else { return [] }
         var previous: ProjectInputs?
-        if let release = try await releasesIfKept(of: definition.stack.name)?.basis {
+        if let release = try await releases(of: definition.stack.name).basis {
             // If the managers have lost the source, a deployment is the way to restore it.
             do { previous = try await source(of: release)?.inputs } catch let error as EngineError
                 where error.isNotFound

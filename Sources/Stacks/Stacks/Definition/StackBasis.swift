@@ -58,7 +58,7 @@ package struct StackBasis: Sendable {
 extension EngineClient {
     /// The basis of a stack's next release; nil if it has no releases.
     package func basis(of stack: String) async throws -> StackBasis? {
-        let releases = try await releasesIfKept(of: stack) ?? []
+        let releases = try await self.releases(of: stack)
         guard let basis = releases.basis else { return nil }
         var specs = [basis.number: try await spec(of: basis)]
         for release in releases.unfinished where specs[release.number] == nil {

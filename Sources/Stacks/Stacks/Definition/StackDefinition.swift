@@ -183,14 +183,7 @@ package struct StackDefinition: Sendable {
     package func release(prunes: Bool) -> ReleaseSpec {
         var release = ReleaseSpec(stack, prunes: prunes)
         release.use(logins: logins)
-        guard let override else {
-            // Earlier managers refuse a release with members that they do not know.
-            for index in stack.services.indices {
-                release.stack.services[index].optionalDependencies = nil
-                release.stack.services[index].restartsWith = nil
-            }
-            return release
-        }
+        guard let override else { return release }
         release.override = override
         release.stack.dropOptionsOfFormerRoutes(setBy: override)
         release.sourceContent = source

@@ -32,8 +32,3 @@ package struct VariableUndo: Codable, Sendable, Equatable {
         case new = "New"
     }
 }
-
-extension ReleaseSpec {
-    /// Has the leader restore the variables if the release fails.
-    package mutating func restoreOnFailure(_ undo: VariableUndo?) { variableUndo = undo }
-}

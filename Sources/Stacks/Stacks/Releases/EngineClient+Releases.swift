@@ -25,13 +25,6 @@ extension EngineClient {
         try await fetch([StackRelease].self, Self.releases(of: stack))
     }
 
-    /// The same; nil if a manager is too old for releases.
-    package func releasesIfKept(of stack: String) async throws -> [StackRelease]? {
-        do { return try await releases(of: stack) } catch let error as EngineError where error.isUnknownCall {
-            return nil
-        }
-    }
-
     /// The commit that a stack runs or is about to run. A new staging stack starts with that of production.
     package func runningCommit(of stack: String) async throws -> StackRelease.Source? {
         var all = try await releases(of: stack)
@@ -79,24 +72,5 @@ extension EngineClient {
     /// The settings of a release.
     package func spec(of release: StackRelease) async throws -> ReleaseSpec {
         try await fetch(ReleaseSpec.self, Self.releases(of: release.stack) + ["\(release.number)", "spec"])
-    }
-}
-
-extension EngineError {
-    /// Whether the managers lack the route, or do not all support it. Older ones answer a token with 403 for an unknown route.
-    package var isUnknownCall: Bool { [403, 404, 405, 501].contains(status) }
-}
-
-extension Stack {
-    /// Refuses a stack that would send traffic or data elsewhere than its files say.
-    fileprivate func checkSupport() throws(Failure) {
-        let diverting = notices.filter(\.divertsData)
-        guard !diverting.isEmpty, !ignoresUnsupported else { return }
-        throw Failure(
-            Notice.summary(of: diverting).joined(separator: "\n"),
-            hint:
-                "Traffic or data would not go where the Compose files specify, so nothing was deployed. "
-                + "To deploy without these settings, use --ignore-unsupported, or add 'x-martlet: "
-                + "{ignore_unsupported: true}' to the file.")
     }
 }

@@ -97,7 +97,7 @@ extension EngineClient {
     ///
     /// The release knows them better than the services, because a failed update may have left its image in some of them.
     package func updatedImages(of stack: String) async throws -> [String: (written: String, updated: String)] {
-        let releases = try await releasesIfKept(of: stack) ?? []
+        let releases = try await self.releases(of: stack)
         guard let release = releases.last(where: { $0.state == .done || $0.isUnderWay && $0.hasBegunToWrite }) else {
             return [:]
         }

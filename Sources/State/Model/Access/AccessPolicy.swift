@@ -150,12 +150,6 @@ public struct AccessPolicy: Codable, Sendable, Hashable {
         kind.isLabelled && rules.contains { $0.allows(access, kind) && $0.prefix == nil && $0.key == nil }
     }
 
-    /// Whether a rule names labels: managers of former versions know none.
-    public var namesLabels: Bool { rules.contains { $0.labels != nil } }
-
-    /// Whether a rule is about the catalog or a single key: managers of former versions know neither.
-    public var namesCatalogOrKeys: Bool { rules.contains { $0.kind == .catalog || $0.key != nil } }
-
     /// Whether a rule is about single services, nodes, queries or sessions: managers of former versions would allow none of them.
     public var namesParts: Bool { rules.contains { $0.part != nil } }
 }

@@ -56,10 +56,6 @@ public struct Command: Sendable, Equatable {
 /// The effect of one kind of command on the state. Nothing in it may depend on the machine, the clock or a hash seed.
 public protocol CommandKind: Sendable {
     var name: String { get }
-    /// The `CommandLevel` of the first version that knows it.
-    var level: Int { get }
-    /// An older kind that takes the same payload and is proposed instead while a manager does not know this one.
-    var former: String? { get }
 
     /// Changes the state; a thrown `Conflict` rejects the command as a whole, anything else stops the member.
     ///
@@ -76,9 +72,6 @@ public protocol CommandKind: Sendable {
 }
 
 extension CommandKind {
-    public var level: Int { CommandLevel.first }
-    public var former: String? { nil }
-
     /// True: few kinds are written in masses.
     public func mayUseReserve(_ payload: ArraySlice<UInt8>) -> Bool { true }
 

@@ -5,8 +5,6 @@ public final class TableSchema: Sendable {
     public let name: String
     /// Whether a name may be given only once. Names are compared without case.
     public let uniqueNames: Bool
-    /// The `CommandLevel` of the first version that knows it.
-    public let level: Int
     let wakes: TableWakes
     /// The type of its objects.
     let type: ObjectIdentifier
@@ -23,13 +21,12 @@ public final class TableSchema: Sendable {
 
     /// A table of `Object`, found also by the keys of each index, which the closures compute.
     public init<Object: ClusterObject>(
-        of type: Object.Type, wakes: TableWakes, uniqueNames: Bool = true, level: Int = CommandLevel.first,
+        of type: Object.Type, wakes: TableWakes, uniqueNames: Bool = true,
         indexes: [String: @Sendable (Object) -> [String]] = [:]
     ) {
         self.name = Object.table
         self.type = ObjectIdentifier(type)
         self.uniqueNames = uniqueNames
-        self.level = level
         self.wakes = wakes
         self.indexes = indexes.sorted { $0.key < $1.key }.map { index in
             let keys = index.value

@@ -153,7 +153,7 @@ struct Application {
         do {
             var deployment = given
             if given.draft.keepsChanges == true {
-                deployment.draft.restoreOnFailure(VariableUndo(from: former, to: wanted))
+                deployment.draft.variableUndo = VariableUndo(from: former, to: wanted)
             }
             if let releases {
                 let present = try await session.engine.settings(of: name)

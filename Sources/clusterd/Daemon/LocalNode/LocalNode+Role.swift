@@ -79,7 +79,7 @@ extension LocalNode {
         let cluster = makeForwarding()
         return ServiceImageNames(
             images: images, leader: { try await cluster.respond(to: $0) },
-            takesDigests: { true }, pushed: { await self.repositories.digest(of: $0) })
+            pushed: { await self.repositories.digest(of: $0) })
     }
 
     /// The `Swarm` header of `/_ping`.

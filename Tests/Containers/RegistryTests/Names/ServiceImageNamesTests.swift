@@ -59,7 +59,7 @@ import Testing
         let answering = leader
         let names = ServiceImageNames(
             images: ClusterImages(engine: engine, loop: loop) { _ in 0 },
-            leader: answering.respond, takesDigests: { true }, pushed: { _ in nil })
+            leader: answering.respond, pushed: { _ in nil })
         var manager = Router()
         for path in ["/services/create", "/services/{id}/update"] {
             manager.post(path) { try await names.respond(to: $0) }

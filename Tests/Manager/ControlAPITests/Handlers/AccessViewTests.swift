@@ -357,6 +357,7 @@ import Testing
             let service = two.api.cluster.snapshot.named(Service.self, "redweb")[0]
             var task = service.example(slot: 1)
             (task.status.error, task.displaces) = ("displaced by blueweb.1, priority 80 over 50", ["taskblue"])
+            task.status.reason = .displaced
             try await two.api.cluster.write { try $0.put(task) }
             for path in ["/tasks", "/tasks/\(task.id)"] {
                 let text = try await two.api.call(.get, path, as: two.red).text

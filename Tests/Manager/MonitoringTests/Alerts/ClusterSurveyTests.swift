@@ -99,6 +99,7 @@ struct ClusterSurveyTests {
         var cluster = try WatchedWorld()
         try cluster.world.change(Node.self, "node1") {
             $0.problem = "the disk of /data is full or nearly full. Free some"
+            $0.hasFullDisk = true
         }
         try cluster.world.change(Node.self, "node2") { $0.problem = "its address is gone" }
         #expect(cluster.list() == ["warning disk-full node1", "warning node-problem node2"])
@@ -195,7 +196,7 @@ struct ClusterSurveyTests {
         var cluster = try WatchedWorld()
         try cluster.world.add("web") { $0.taskTemplate.resources = .init(limits: Resources(memoryBytes: 64 << 20)) }
         try cluster.run(seconds: 15)
-        try cluster.fail("web", "task: non-zero exit (137): out of memory")
+        try cluster.fail("web", "task: non-zero exit (137): out of memory", reason: .outOfMemory)
         try cluster.run(seconds: 15)
         #expect(cluster.list() == ["warning out-of-memory web"])
         #expect(cluster.findings().first?.alert.command == "clusterctl service update web --limit-memory 128M")

@@ -53,10 +53,11 @@ struct WatchedWorld {
     }
 
     /// Ends a running task of the service with this error.
-    mutating func fail(_ serviceID: String, _ error: String) throws {
+    mutating func fail(_ serviceID: String, _ error: String, reason: TaskReason = .exited) throws {
         let now = world.now
         try world.change(ClusterTask.self, world.running(serviceID).min { $0.slot ?? 0 < $1.slot ?? 0 }?.id ?? "") {
             $0.status = TaskStatus(timestamp: now, state: .failed, error: error)
+            $0.status.reason = reason
         }
     }
 }

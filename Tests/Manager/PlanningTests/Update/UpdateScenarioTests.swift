@@ -71,6 +71,7 @@ import Testing
         try web.world.change(ClusterTask.self, lost.id) {
             $0.status = TaskStatus(
                 timestamp: now, state: .failed, error: "task: non-zero exit (137): \(LostContainer.byReboot)")
+            $0.status.reason = .lost
         }
         try web.world.settle()
         #expect(web.state == "completed")

@@ -139,7 +139,7 @@ import Testing
             var release = try await engine.edit(of: "shop", reason: "env") {
                 $0.override?.edit("services: {web: {user: a, deploy: {replicas: \(fails ? 1 : 0)}}}")
             }
-            release.restoreOnFailure(VariableUndo(from: former, to: try await users.shopSettings.stack.variables))
+            release.variableUndo = VariableUndo(from: former, to: try await users.shopSettings.stack.variables)
             release.timeoutNanoseconds = 100_000_000
             try await engine.call(.post, EngineClient.releases(of: "shop"), json: release)
             #expect(try await engine.spec(of: try #require(users.site.releases.last)).variableUndo == nil)

@@ -93,7 +93,7 @@ actor StandInNode: TimeSource {
                 let exitCode = [TaskState.complete: 0, .failed: 1][state]
                 status.containerStatus = .init(containerID: task.id, exitCode: exitCode)
             }
-            if state == .failed { status.error = "task: non-zero exit (1)" }
+            if state == .failed { status.note(TaskNote("task: non-zero exit (1)", .exited)) }
             task.status = TaskNote.kept(from: task.status, in: status)
             try transaction.put(task)
         }
