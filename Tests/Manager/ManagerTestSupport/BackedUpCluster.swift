@@ -178,9 +178,6 @@ extension World {
     mutating func setUpBackups() throws {
         let configuration = try BackupConfiguration.example(at: now)
         try commit { try $0.put(configuration) }
-        for node in snapshot.all(Node.self) {
-            try change(Node.self, node.id) { $0.dispatchLevel = DispatchLevel.current }
-        }
     }
 
     /// Gives each running task a container, as agents do.

@@ -30,9 +30,6 @@ struct DrilledCluster {
 
     init(seed: UInt64 = 1, hasWeeklyDrills: Bool? = nil) throws {
         world = try World(seed: seed, nodes: 3)
-        for node in world.snapshot.all(Node.self) {
-            try world.change(Node.self, node.id) { $0.dispatchLevel = DispatchLevel.current }
-        }
         var configuration = try BackupConfiguration.example(at: world.now)
         configuration.settings.hasWeeklyDrills = hasWeeklyDrills
         try world.commit { try $0.put(configuration) }

@@ -25,7 +25,6 @@ struct FolderWorld {
     init(seed: UInt64 = 3) throws {
         world = try World(seed: seed, nodes: 3)
         for node in ["node1", "node2", "node3"] {
-            try world.change(Node.self, node) { $0.dispatchLevel = DispatchLevel.current }
             disks[node] = [:]
         }
     }

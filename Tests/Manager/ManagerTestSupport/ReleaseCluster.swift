@@ -61,7 +61,6 @@ final class ReleaseCluster: Sendable {
         self.cluster = cluster
         self.clock = clock ?? Clock()
         self.nodeClient = nodeClient
-        cluster.members.set(level: CommandLevel.current)
     }
 
     var releases: [StackRelease] { cluster.snapshot.releases(of: "shop") }

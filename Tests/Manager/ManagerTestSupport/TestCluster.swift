@@ -44,7 +44,6 @@ final class TestMembers: MemberGroup, ClusterOperations {
         var removed: [String] = []
         var added: [String] = []
         var leaders: [String] = []
-        var level = 1
         var knowsLeader = true
         var isLeading = false
         var isStalled = false
@@ -65,7 +64,6 @@ final class TestMembers: MemberGroup, ClusterOperations {
     func set(knowsLeader: Bool) { state.withLock { $0.knowsLeader = knowsLeader } }
     func set(isLeading: Bool) { state.withLock { $0.isLeading = isLeading } }
     func set(isStalled: Bool) { state.withLock { $0.isStalled = isStalled } }
-    func set(level: Int) { state.withLock { $0.level = level } }
     var removed: [String] { state.withLock { $0.removed } }
     var added: [String] { state.withLock { $0.added } }
     var leaders: [String] { state.withLock { $0.leaders } }
@@ -79,7 +77,6 @@ final class TestMembers: MemberGroup, ClusterOperations {
     var isLeading: Bool { state.withLock { $0.isLeading } }
     var isStalled: Bool { state.withLock { $0.isStalled } }
     func confirmLeadership() {}
-    func commandLevel() async -> Int { state.withLock { $0.level } }
     var consensus: ConsensusSettings {
         ConsensusSettings(
             snapshotInterval: 50_000, keepOldSnapshots: 0, logEntriesForSlowFollowers: 2_000, electionTick: 5,

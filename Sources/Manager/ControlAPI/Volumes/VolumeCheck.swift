@@ -14,7 +14,7 @@ struct VolumeCheck {
 
     /// The nodes that may run the service and report no volumes.
     private var silentNodes: [Node] {
-        snapshot.all(Node.self) { !$0.reportsVolumes && !$0.status.hasLeft && service.fits(on: $0) }
+        snapshot.all(Node.self) { !$0.hasRegistered && !$0.status.hasLeft && service.fits(on: $0) }
     }
 
     /// - Throws: `Refusal` for an external volume of a stack that no node has, and for changed options of a volume that exists.

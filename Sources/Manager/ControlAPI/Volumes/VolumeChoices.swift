@@ -136,7 +136,7 @@ struct VolumeChoices {
         }
         let absent = names.filter { name in !known.contains { $0.volume.name == name && $0.state == .present } }
         let areAllFolders = absent.allSatisfy(NodeVolume.isFolder)
-        guard absent.isEmpty || allowsEmpty || !node.reportsVolumes else {
+        guard absent.isEmpty || allowsEmpty || !node.hasRegistered else {
             throw Refusal(
                 .invalid,
                 areAllFolders

@@ -59,9 +59,6 @@ public protocol MemberGroup: Sendable {
     /// Voters and learners, sorted by place.
     func members() async -> [GroupMember]
 
-    /// The lowest `CommandLevel` of the managers.
-    func commandLevel() async -> Int
-
     /// How the group is set.
     var consensus: ConsensusSettings { get }
 

@@ -46,10 +46,10 @@ public struct Node: SpecifiedObject {
     public var previousMemory: Int64?
     /// Whether its host shuts down or reboots, as it said last; nil for no. An extra field.
     public var isShuttingDown: Bool?
-    /// Features of its agent, as last reported. An extra field.
-    public var features: DispatchFeatures?
-    /// The `DispatchLevel` of its agent, and the abilities of its host, as last reported. Extra fields, nil at level 0.
-    public var dispatchLevel: Int?
+    /// Extra fields for release 0.6.0: see `LastReleaseAnnouncement`.
+    public internal(set) var features: UInt32?
+    var dispatchLevel: Int?
+    /// The abilities of its host, as last reported; nil until it has registered. An extra field.
     public var abilities: [HostAbility]?
     /// An extra field.
     public var specBase: ObjectVersion? = ObjectVersion()

@@ -59,12 +59,6 @@ public struct WebRoute: Codable, Sendable, Equatable {
         tls == .passthrough && host.isHidden ? UInt16(host.text.cut(byte: ".").before) : nil
     }
 
-    /// Whether the proxy of an agent with dispatch level 0 would serve it wrongly, and perhaps without its protection.
-    public var needsLevelOne: Bool {
-        host.isHidden || options.audience != nil || options.forwardAuth != nil || options.hidesLogin != nil
-            || options.rewrites != nil || options.crossOrigin != nil || options.proxyProtocol != nil
-    }
-
     /// Host and path, which only one service can have: `shop.example.com/api`. A prefix ends with `*`, an exact path with `$`.
     /// A route for TCP has `2222/tcp`.
     public var place: String {

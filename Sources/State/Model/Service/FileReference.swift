@@ -70,8 +70,3 @@ extension ContainerSpec {
     /// Its secrets, then its configs.
     public var files: [FileReference] { (secrets ?? []) + (configs ?? []) }
 }
-
-extension TaskSpec {
-    /// Whether its container gets a secret as a variable.
-    public var hasSecretVariables: Bool { containerSpec?.secrets?.contains { $0.file?.variable != nil } == true }
-}

@@ -126,11 +126,6 @@ public struct TaskChecks: Codable, Sendable, Equatable {
 extension ServiceSpec {
     /// Whether its name leads to one leader.
     public var hasLeaderCheck: Bool { labels?[Label.leader.name] != nil }
-
-    /// Whether it or its container has a label of a readiness check, a leader check or a report.
-    public var hasCheckLabels: Bool {
-        [labels, taskTemplate.containerSpec?.labels].contains { $0?.keys.contains(where: TaskChecks.isLabel) == true }
-    }
 }
 
 extension TaskSpec {

@@ -24,7 +24,7 @@ extension Node {
     /// Records the abilities that the node has registered with.
     public mutating func note(abilities: [HostAbility]) {
         self.abilities = abilities
-        features = DispatchFeatures(rawValue: LastReleaseAnnouncement.features(of: abilities))
+        features = LastReleaseAnnouncement.features(of: abilities)
         dispatchLevel = LastReleaseAnnouncement.level
     }
 }

@@ -26,13 +26,3 @@ public struct VolumeSeed: Codable, Sendable, Equatable {
         case updates = "Updates"
     }
 }
-
-extension TaskSpec {
-    /// Whether one of its volumes has `VolumeSeed.updates`.
-    public var updatesSeeds: Bool {
-        containerSpec?.mounts?.contains { $0.volumeOptions?.seed?.updates == true } ?? false
-    }
-
-    /// Whether one of its volumes has a `VolumeSeed`.
-    public var hasSeeds: Bool { containerSpec?.mounts?.contains { $0.volumeOptions?.seed != nil } ?? false }
-}

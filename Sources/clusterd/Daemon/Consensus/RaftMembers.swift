@@ -84,8 +84,6 @@ struct RaftMembers: MemberGroup {
         }
     }
 
-    func commandLevel() async -> Int { level().level }
-
     var consensus: ConsensusSettings {
         let settings = raft.settings
         return ConsensusSettings(
@@ -180,20 +178,6 @@ struct RaftMembers: MemberGroup {
     func leader() -> ManagerEndpoint? {
         guard let leader = raft.status.leaderMember, let (node, member) = named([leader]).first else { return nil }
         return ManagerEndpoint(nodeID: node.id, address: member.address)
-    }
-
-    /// The lowest level of all members, and who has it. One whose node is not in the state yet has announced nothing.
-    func level() -> (level: Int, lagging: [String]) {
-        let configuration = raft.status.configuration
-        let members = configuration.voters + configuration.outgoing + configuration.learners
-        let nodes = named(Array(Set(members))).map(\.node)
-        let isComplete = nodes.count == Set(members.map(\.id)).count
-        let level = nodes.map { $0.description.protocolVersion ?? CommandLevel.first }.min() ?? CommandLevel.first
-        // A manager that founds or restores a cluster plans before it is in the state.
-        if !isComplete, members.allSatisfy({ $0.id == raft.id }), !members.isEmpty { return (CommandLevel.current, []) }
-        guard isComplete else { return (CommandLevel.first, ["the manager that is joining"]) }
-        let lagging = nodes.filter { ($0.description.protocolVersion ?? CommandLevel.first) == level }
-        return (level, lagging.map { $0.spec.name ?? $0.description.hostname }.sorted())
     }
 
     /// Members with the nodes that they are. A member may be ahead of what this state knows of its node.

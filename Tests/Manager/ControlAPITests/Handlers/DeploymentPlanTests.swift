@@ -15,7 +15,6 @@ import Testing
         try await TestAPI.run { api in
             try await api.cluster.addNode("n1")
             try await api.cluster.change(Node.self, "n1") { node in
-                node.features = .current
                 node.description.resources.genericResources = [GenericResource("gpu", count: 1)]
             }
             try await body(api)

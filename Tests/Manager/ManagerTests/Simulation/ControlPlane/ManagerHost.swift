@@ -216,7 +216,6 @@ private struct HostMembers: MemberGroup {
         if !isLeading { throw Fixed() }
     }
     func members() async -> [GroupMember] { [] }
-    func commandLevel() async -> Int { CommandLevel.current }
     var consensus: ConsensusSettings {
         ConsensusSettings(
             snapshotInterval: 100, keepOldSnapshots: 0, logEntriesForSlowFollowers: 8, electionTick: 5,
