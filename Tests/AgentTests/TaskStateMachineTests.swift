@@ -199,7 +199,6 @@ struct TaskStateMachineTests {
         #expect(machine.handle(.assign(machine.task)) == [])
     }
 
-    /// Container records of earlier releases have only these words.
     @Test(arguments: [LostContainer.byReboot, LostContainer.byShutdown, LostContainer.whileStopped])
     func containerThatWentDownWithItsNodeSaysSo(reason: String) {
         for code in [0, 137] as [Int32] {
@@ -207,7 +206,8 @@ struct TaskStateMachineTests {
             _ = machine.handle(.assign(machine.task))
             _ = machine.handle(.prepared)
             _ = machine.handle(.started(pid: 7))
-            let exit = ContainerExit(code: code, wasOutOfMemory: false, at: now, error: reason)
+            var exit = ContainerExit(code: code, wasOutOfMemory: false, at: now, error: reason)
+            exit.isLost = true
             _ = machine.handle(.exited(exit))
             #expect(machine.status.state == .failed && machine.status.reason == .lost)
         }

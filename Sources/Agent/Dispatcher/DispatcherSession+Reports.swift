@@ -78,6 +78,7 @@ extension DispatcherSession {
     /// The node's description of itself, without its tasks.
     func describe() async -> Registration {
         var message = await registration()
+        if worker.images != nil { message.abilities?.append(.imageSharing) }
         if proxy != nil, NodeProxy.isInstalled { message.abilities?.append(.haproxy) }
         message.abilities? += volumes?.work?.abilities ?? []
         ending?.add(to: &message)

@@ -196,6 +196,7 @@ package actor Dispatcher {
             deliveries[previous.id] = nil
             forgetReports(of: session.nodeID)
         }
+        if !registration.allAbilities.contains(.imageSharing) { images.expectNoReport(from: session.nodeID) }
         proxies.connect(session.nodeID, registration)
         floating.connect(session)
         volumes.connect(session)

@@ -85,7 +85,7 @@ struct World {
         var node = Node(
             id: id, createdAt: now, spec: NodeSpec(role: .worker), description: description,
             status: NodeStatus(state: .ready, address: "192.0.2.1"), dataPathAddress: "192.0.2.1")
-        node.abilities = TestCluster.abilities
+        node.abilities = TestCluster.abilities + [.imageSharing]
         let made = node
         try commit { try $0.put(made) }
         machines[id] = Machine()

@@ -54,6 +54,9 @@ package final class ImageBroker: Sendable {
         changes.wake()
     }
 
+    /// Stops waiting for the images of a node that does not share them.
+    func expectNoReport(from nodeID: String) { state.withLock { $0.awaited.settle(nodeID) } }
+
     /// The IDs of the nodes that are not down and have yet to report their images.
     func awaitedNodes(in snapshot: Snapshot) -> [String] { state.withLock { $0.awaited.nodeIDs(in: snapshot) } }
 

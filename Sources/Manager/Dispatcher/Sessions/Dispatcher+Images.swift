@@ -93,7 +93,7 @@ extension Dispatcher {
             let holders = images.directory.keepers(of: image.digest)
             if holders.count >= wanted { return true }
             let hasOthers = store.snapshot.contains(Node.self) {
-                !holders.contains($0.id) && $0.status.state != .down
+                !holders.contains($0.id) && $0.status.state != .down && ($0.has(.imageSharing) || !$0.hasRegistered)
             }
             if !holders.isEmpty, !hasOthers { return true }
             guard clock.monotonic < end else { return false }

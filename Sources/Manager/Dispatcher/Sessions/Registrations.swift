@@ -92,7 +92,7 @@ actor Registrations {
         node.isShuttingDown = registration.isShuttingDown == true ? true : nil
         if let role = registration.role { node.note(certifiedRole: role, incarnation: registration.incarnation ?? 0) }
         if let expiry = registration.certificateExpiry { node.certificate?.expiresAt = expiry }
-        let abilities = (registration.abilities ?? []).filter { $0.rawValue.utf8.count <= Limits.abilityBytes }
+        let abilities = registration.allAbilities.filter { $0.rawValue.utf8.count <= Limits.abilityBytes }
         node.note(abilities: Array(abilities.prefix(Limits.abilities)))
         node.status.state = registration.isStopping == true ? .unknown : .ready
         node.status.note(registration.isStopping == true ? .daemonStopped : nil)

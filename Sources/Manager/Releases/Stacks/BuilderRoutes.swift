@@ -28,7 +28,7 @@ enum BuilderRoutes {
         }
         leader.post("/cluster/builders/{id}/build", .write(.image, .all, reach: .possible)) { api, request in
             let (id, snapshot) = (try request.capture("id"), api.snapshot)
-            guard let node = snapshot.get(Node.self, id), node.status.state == .ready, node.hasBuilder,
+            guard let node = snapshot.get(Node.self, id), node.status.state == .ready, node.has(.imageSharing),
                 node.spec.role != .manager || snapshot.hasSeveralArchitectures,
                 let client = api.nodeClient?(node.id, node.description.hostname)
             else { throw Refusal(.notFound, "the node \(id.prefix(64)) is not a worker that can build now") }
@@ -98,12 +98,11 @@ enum BuilderRoutes {
 
     /// The order is the same for each build of a stack, so that it finds its cache.
     private static func ranked(_ nodes: [Node], for stack: String) -> [Node] {
-        nodes.filter(\.hasBuilder).map { (rank: Digest.sha256(stack + $0.id), node: $0) }
+        nodes.filter { $0.has(.imageSharing) }.map { (rank: Digest.sha256(stack + $0.id), node: $0) }
             .sorted { $0.rank.lexicographicallyPrecedes($1.rank) }.map(\.node)
     }
 }
 
 extension Node {
     fileprivate var takesBuilds: Bool { status.state == .ready && isActive }
-    fileprivate var hasBuilder: Bool { features?.contains(.images) == true }
 }

@@ -166,6 +166,8 @@ public struct Registration: Codable, Sendable, Equatable {
     public var abilities: [HostAbility]? {
         didSet { features = LastReleaseAnnouncement.features(of: abilities ?? []) }
     }
+    /// `abilities` with those that the last release announces in another field.
+    public var allAbilities: [HostAbility] { LastReleaseAnnouncement.abilities(abilities ?? [], and: features ?? 0) }
     private var features: UInt32?
     private var level: Int? = LastReleaseAnnouncement.level
     /// What needs a person on the node: other nodes do not reach these addresses, or its disk fills up. It ends with the messages of

@@ -7,7 +7,7 @@ public enum Migration: Int, CaseIterable, Sendable {
     case volumeRecords = 1
     /// Before 0.4.0, reasons were stored only as sentences. This step fills the typed fields beside them.
     case reasons
-    /// Before 0.4.0, a node listed the abilities of its host as bits of a mask.
+    /// Before 0.7.0, some abilities of a host were only bits of a mask.
     case hostAbilities
     /// Before 0.5.0, tasks were stored as JSON. This step stores them as `TaskRecord`s.
     case taskRecords
@@ -46,11 +46,8 @@ public enum Migration: Int, CaseIterable, Sendable {
     }
 
     private static func fillAbilities(of node: inout Node) {
-        guard node.abilities == nil, let mask = node.features?.rawValue else { return }
-        let bits: [(ability: HostAbility, bit: UInt32)] = [
-            (.btrfs, 27), (.haproxy, 24), (.ipv6, 21), (.bridgeFiltering, 12),
-        ]
-        // These had no bit, and were assumed.
-        node.abilities = bits.filter { mask & 1 << $0.bit != 0 }.map(\.ability) + [.rsync, .restic]
+        guard let mask = node.features else { return }
+        // Before 0.4.0 there was no list, and rsync and restic were assumed.
+        node.abilities = LastReleaseAnnouncement.abilities(node.abilities ?? [.rsync, .restic], and: mask)
     }
 }

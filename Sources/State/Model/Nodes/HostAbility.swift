@@ -11,6 +11,8 @@ public struct HostAbility: RawRepresentable, Codable, Sendable, Hashable {
     public static let ipv6 = HostAbility(rawValue: "ipv6")
     /// The kernel filters traffic on bridges, which network policies need.
     public static let bridgeFiltering = HostAbility(rawValue: "bridge-filtering")
+    /// The node reports its images, serves them to other nodes, and builds for the leader. `share-images = off` turns it off.
+    public static let imageSharing: HostAbility = HostAbility(rawValue: "image-sharing")
 }
 
 extension Node {

@@ -81,7 +81,8 @@ final class MachineContainers: TaskEngine, @unchecked Sendable {
 
     private func end(_ id: String, code: Int32, error: String? = nil) {
         guard var container = containers[id], container.record.isAlive else { return }
-        let exit = ContainerExit(code: code, wasOutOfMemory: false, at: clock.wall, error: error)
+        var exit = ContainerExit(code: code, wasOutOfMemory: false, at: clock.wall, error: error)
+        if error == LostContainer.byReboot { exit.isLost = true }
         container.record.life.phase = .exited(.init(startedAt: container.record.startedAt, exit: exit))
         let waiters = container.waiters
         container.waiters = []
