@@ -71,7 +71,9 @@ final class TaskStore {
             .rows { row -> (task: ClusterTask, status: TaskStatus)? in
                 do {
                     let status = try JSON.decode(TaskStatus.self, from: row.blob(1))
-                    return (try JSON.decode(ClusterTask.self, from: row.blob(0)), Migration.withReasons(status) ?? status)
+                    return (
+                        try JSON.decode(ClusterTask.self, from: row.blob(0)), Migration.withReasons(status) ?? status
+                    )
                 } catch {
                     log.error(
                         "the record of a task is damaged",

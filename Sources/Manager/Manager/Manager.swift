@@ -136,9 +136,14 @@ public final class Manager: Sendable {
             }
         }
         let architectures = ImageArchitectures(store: store, proposer: proposer, clock: clock, find: findArchitectures)
+        let migrator = Migrator(api: term.api, identifiers: identifiers)
         let planning = { @Sendable in
             await dispatcher.markUnheardNodesUnknown()
-            if !Task.isCancelled { await controlPlane.run() }
+            await migrator.prepareForPlanning()
+            guard !Task.isCancelled else { return }
+            async let migration: Void = migrator.run()
+            await controlPlane.run()
+            await migration
         }
         return [
             planning, dispatcher.run, rotation.run, roles.run, scaling.run, balancing.run, errors.run, certificates.run,

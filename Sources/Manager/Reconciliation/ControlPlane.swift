@@ -27,8 +27,6 @@ package final class ControlPlane: Sendable {
         static let longestRest: Duration = .seconds(2)
         /// Everything is looked at again after this long, whatever happened: a clock that was set, a lost wake.
         static let fullInterval: Duration = .seconds(30)
-        /// The tasks that become records after one such look.
-        static let conversions = 10_000
     }
 
     private struct Inbox {
@@ -128,7 +126,6 @@ package final class ControlPlane: Sendable {
             defer { Self.roundSeconds.observe((clock.monotonic - start).seconds) }
             let writes = try await round(&reconciler, scope, hasRoom)
             burst.noteRound(writes: writes, services: services, at: clock.monotonic)
-            if scope.isAll { await convertTasks() }
             return inbox.withLock { $0.nextDue } - clock.monotonic
         }
     }
@@ -187,14 +184,6 @@ package final class ControlPlane: Sendable {
             retry(.all, true)
             throw error
         }
-    }
-
-    /// Turns the tasks from before an upgrade into records, which take less memory and load faster.
-    private func convertTasks() async {
-        var transaction = Transaction(store.snapshot, at: clock.wall)
-        transaction.rewriteJSONTasks(limit: Limits.conversions)
-        // After a failure, the next look at everything finds the rest.
-        _ = try? await store.commit(transaction, through: proposer)
     }
 
     private func restFromWide(since begin: Duration) {

@@ -39,7 +39,6 @@ package struct Reconciler {
         var planned = scope
         planned.add(.services(draft.stoppedServices))
         let serviceIDs = draft.groups.completing(planned.serviceIDs(snapshot))
-        FirstBindings.plan(&draft)
         allocator.planNetworks(&draft)
         allocator.takeStock(of: serviceIDs, draft)
         allocator.planNodes(&draft)

@@ -27,7 +27,7 @@ package struct ReleaseFeature: LeaderFeature {
         (rolloutLogs, imageWatch) = (releases.logs, watch)
         self.registries = registries
         loops = [
-            releases.run, { await watch?.run() }, sleep.run, OwnerLoop(api: term.api).run,
+            releases.run, { await watch?.run() }, sleep.run, CopyRecordLoop(api: term.api).run,
             KeptVariables(api: term.api).run, PreviewProtections(api: term.api).run, TeamLabels(api: term.api).run,
         ]
     }

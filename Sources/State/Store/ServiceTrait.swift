@@ -12,8 +12,6 @@ public enum ServiceTrait: String, CaseIterable, Sendable {
     /// Some of its tasks are on standby.
     case standby
     case leaderCheck
-    /// It has mounts, and no records of its volumes yet.
-    case unrecordedMounts
     /// It has the label for sleep, or a state of sleep.
     case sleep
 
@@ -49,8 +47,6 @@ public enum ServiceTrait: String, CaseIterable, Sendable {
         case .sleep: service.sleep != nil || service.spec.labels?[Label.sleep.name] != nil
         case .standby: service.serving != nil
         case .leaderCheck: service.spec.hasLeaderCheck
-        case .unrecordedMounts:
-            service.hasVolumeRecords != true && service.spec.taskTemplate.containerSpec?.mounts?.isEmpty == false
         }
     }
 }

@@ -151,7 +151,7 @@ struct TestManager: Sendable {
         let message = try await channel.receive(json: JoinHostMessage.self)
         if case .refused(let reason, let isFinal)? = message { throw Refusal(reason: reason, isFinal: isFinal == true) }
         guard case .admitted(let answer)? = message else { throw ChannelError.truncated }
-        let roots = try Certificate.all(pem: [UInt8]((answer.roots ?? "").utf8))
+        let roots = try Certificate.all(pem: [UInt8](answer.roots.utf8))
         return Joined(
             channel: channel,
             credentials: try NodeCredentials(

@@ -13,7 +13,9 @@ struct LastReleaseAnnouncementTests {
     }
 
     @Test(
-        arguments: [([], 0xF6DF_EF5F), ([.imageSharing, .ipv6, .bridgeFiltering, .haproxy, .btrfs, .restic], 0xFFFF_FF7F)]
+        arguments: [
+            ([], 0xF6DF_EF5F), ([.imageSharing, .ipv6, .bridgeFiltering, .haproxy, .btrfs, .restic], 0xFFFF_FF7F),
+        ]
             as [([HostAbility], UInt32)])
     func registrationsAndNodesHaveTheLevelAndTheMaskOfTheirHost(abilities: [HostAbility], mask: UInt32) throws {
         var registration = Registration(description: description, dataPathAddress: "192.0.2.1", statuses: [])
@@ -30,7 +32,8 @@ struct LastReleaseAnnouncementTests {
 
     @Test(arguments: [(0xF6DF_EF7F, [.rsync, .imageSharing]), (0xF6DF_EF5F, [.rsync])] as [(UInt32, [HostAbility])])
     func agentOfTheLastReleaseSharesImagesIfItsMaskSaysSo(mask: UInt32, expected: [HostAbility]) throws {
-        let registration = Registration(description: description, dataPathAddress: "", statuses: [], abilities: [.rsync])
+        let registration = Registration(
+            description: description, dataPathAddress: "", statuses: [], abilities: [.rsync])
         let json = try text(registration).cut(bytes: "\(0xF6DF_EF5F)")
         let sent = Array("\(json.before)\(mask)\(try #require(json.after))".utf8)
         #expect(try JSON.decode(Registration.self, from: sent).allAbilities == expected)

@@ -48,7 +48,8 @@ import Testing
     private func jsonCommands(of transaction: Transaction, after base: Snapshot) throws -> [Command] {
         let changed = transaction.snapshot.all(ClusterTask.self) { $0 != base.get(ClusterTask.self, $0.id) }
         let writes = try changed.map {
-            ObjectsCommand.Write(table: "task", id: $0.id, expected: $0.version.index, object: try ObjectCoding.encode($0))
+            ObjectsCommand.Write(
+                table: "task", id: $0.id, expected: $0.version.index, object: try ObjectCoding.encode($0))
         }
         return writes.isEmpty ? [] : [ObjectsCommand.command(writes)]
     }

@@ -58,6 +58,9 @@ package struct Draft {
         do { try transaction.put(object) } catch { preconditionFailure("a planner renamed \(object.id): \(error)") }
     }
 
+    /// See `Transaction.rewrite`.
+    package mutating func rewrite(_ object: some ClusterObject) { transaction.rewrite(object) }
+
     package mutating func delete(volume id: String) { transaction.delete(ClusterVolume.self, id) }
 
     package mutating func delete<Object: ClusterObject>(_ object: Object) { transaction.delete(Object.self, object.id) }

@@ -74,3 +74,17 @@ extension EngineClient {
         try await fetch(ReleaseSpec.self, Self.releases(of: release.stack) + ["\(release.number)", "spec"])
     }
 }
+
+extension Stack {
+    /// Refuses a stack that would send traffic or data elsewhere than its files say.
+    fileprivate func checkSupport() throws(Failure) {
+        let diverting = notices.filter(\.divertsData)
+        guard !diverting.isEmpty, !ignoresUnsupported else { return }
+        throw Failure(
+            Notice.summary(of: diverting).joined(separator: "\n"),
+            hint:
+                "Traffic or data would not go where the Compose files specify, so nothing was deployed. "
+                + "To deploy without these settings, use --ignore-unsupported, or add 'x-martlet: "
+                + "{ignore_unsupported: true}' to the file.")
+    }
+}

@@ -26,10 +26,10 @@ public struct Service: SpecifiedObject {
     public var jobRuns: [JobRun]?
     /// Of services that are scaled automatically.
     public var scaling: ScalingStatus?
-    /// The nodes of slots that have no tasks, until the cluster keeps records of volumes. An extra field, as is the next.
+    /// The nodes of slots that had no tasks. Only `Migration.volumeRecords` reads it. An extra field, as is the next.
     public var volumePlaces: [VolumePlace]?
-    /// Whether the bindings of its slots are stored as `ClusterVolume`.
-    public var hasVolumeRecords: Bool?
+    /// Nil until that step has run for this service. A leader of 0.6.0 runs it for each service without this mark.
+    public var hasVolumeRecords: Bool? = true
     /// The team whose trust it has in routes, groups and network policies; nil for that of the administrators. See
     /// `ServiceRules.team(of:after:writer:)`. An extra field, as are the next four.
     public var team: Team?

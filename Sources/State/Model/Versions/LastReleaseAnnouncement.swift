@@ -21,7 +21,9 @@ enum LastReleaseAnnouncement {
 
     /// The listed abilities, followed by those that are only in the mask.
     static func abilities(_ listed: [HostAbility], and mask: UInt32) -> [HostAbility] {
-        listed + hostBits.filter { mask & $0.value != 0 && !listed.contains($0.key) }.sorted { $0.value < $1.value }.map(\.key)
+        listed
+            + hostBits.filter { mask & $0.value != 0 && !listed.contains($0.key) }.sorted { $0.value < $1.value }.map(
+                \.key)
     }
 }
 

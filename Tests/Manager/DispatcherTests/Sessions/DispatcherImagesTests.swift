@@ -22,7 +22,7 @@ import Testing
 
     private func join(_ dispatcher: Dispatcher, _ nodeID: String, with images: [HeldImage]) async throws -> Agent {
         let link = connect(dispatcher, nodeID)
-        link.register(nodeID)
+        link.register(nodeID, abilities: [.imageSharing])
         let session = try #require(await link.session())
         link.say(.images(ImageReport(isWhole: true, images: images)))
         await link.beat(session)

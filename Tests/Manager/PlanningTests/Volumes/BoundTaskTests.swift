@@ -1,3 +1,4 @@
+import DataPlanning
 import Model
 import Platform
 import Store
@@ -254,6 +255,9 @@ import Testing
                 transaction.delete(ClusterVolume.self, record.id)
             }
         }
+        var draft = Draft(world.snapshot, now: world.now, monotonic: .zero, identifiers: RandomIdentifiers())
+        VolumeRecordsStep.plan(&draft)
+        try world.commit { $0 = draft.transaction }
         try world.settle()
         #expect(world.snapshot.volumes(boundTo: "db.1").map(\.nodeID) == home)
         #expect(world.running("db").map(\.id) == (replicas == 0 ? [] : tasks))

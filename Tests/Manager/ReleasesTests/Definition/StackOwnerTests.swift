@@ -85,9 +85,8 @@ import Testing
             let cluster = users.site.cluster
             try await cluster.write { $0.delete(StackSettings.self, "shop") }
             let services = users.site.services
-            try await OwnerLoop(
-                api: ClusterAPI(store: cluster.store, proposer: cluster.proposer, operations: cluster.members) { start }
-            ).round()
+            try await StackOwnersStep.run(
+                ClusterAPI(store: cluster.store, proposer: cluster.proposer, operations: cluster.members) { start })
             #expect(users.snapshot.get(StackSettings.self, "shop")?.owner?.description == "deployers")
             #expect(users.site.services == services)
         }

@@ -84,6 +84,7 @@ struct StackUsers {
         let site = ReleaseCluster(cluster, clock: node) { _, _ in client }
         var manager = TestCluster.node("m1")
         manager.spec.role = .manager
+        if runsTasks { manager.abilities?.append(.imageSharing) }
         try await cluster.write { [manager] in try $0.put(manager) }
         try await body(StackUsers(site: site, node: node, backups: MemoryStorage(of: cluster.store)))
         await server.shutdown(within: .zero)

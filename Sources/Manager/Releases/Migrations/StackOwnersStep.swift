@@ -1,10 +1,13 @@
-import ControlAPI
+import APIClient
+package import ControlAPI
 import Model
+import Planning
+import Stacks
 import Store
 
 /// `Migration.stackOwners`. It changes no service.
-enum StackOwnersStep {
-    static func run(_ api: ClusterAPI) async throws {
+package enum StackOwnersStep {
+    package static func run(_ api: ClusterAPI) async throws {
         let stacks = Set(api.snapshot.all(Service.self) { $0.spec.drillID == nil }.compactMap(\.spec.stack))
         for stack in stacks.sorted() { try await api.update { try adopt(stack, in: &$0) } }
     }
@@ -16,7 +19,7 @@ enum StackOwnersStep {
             return
         }
         try transaction.setOwner(of: stack, to: owner)
-        let built = snapshot.services(of: stack).filter { $0.spec.labels?[PinnedImage.builtLabel] != nil }
+        let built = snapshot.services(of: stack).filter { $0.spec.labels?[Label.built.name] != nil }
         for repository in Set(built.map(\.spec.pinnedImage.repository)) where !snapshot.has(ImageOwner.self, repository)
         {
             let isShared = snapshot.contains(Service.self) {

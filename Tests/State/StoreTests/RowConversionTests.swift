@@ -5,7 +5,7 @@ import Testing
 
 @testable import Store
 
-@Suite struct MigrationTests {
+@Suite struct RowConversionTests {
     private static let error = "task: non-zero exit (1)"
 
     private static func cluster(migration: Int?) -> Cluster {

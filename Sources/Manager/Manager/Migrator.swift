@@ -1,7 +1,9 @@
 import ControlAPI
+import DataPlanning
 import Model
 import Planning
 import Platform
+import Releases
 import Store
 
 /// The leader's part of the `Migration`s: it runs the steps that need several tables, and commits all steps after an upgrade.
@@ -11,6 +13,13 @@ struct Migrator: Sendable {
 
     let api: ClusterAPI
     let identifiers: any IdentifierSource
+    private var hasOwners: Bool = false
+    private var isCommitted: Bool = false
+
+    init(api: ClusterAPI, identifiers: any IdentifierSource) {
+        self.api = api
+        self.identifiers = identifiers
+    }
 
     /// Runs the step without which the planners could start a task on a node that lacks its data. Returns early if the term ends.
     func prepareForPlanning() async {
@@ -28,20 +37,22 @@ struct Migrator: Sendable {
         }
     }
 
-    /// Runs the remaining steps, and commits them all when the last node is upgraded. Returns when the term ends.
+    /// Runs until the term ends.
     func run() async {
-        var hasOwners = !api.snapshot.pendingMigrations.contains(.stackOwners)
-        var isCommitted = false
+        var migrator = self
         await ControlLoop(to: "convert stored data", on: api.clock).run(watching: [Node.self], in: api.store) {
-            if !hasOwners {
-                try await StackOwnersStep.run(api)
-                hasOwners = true
-            }
-            guard !isCommitted, !api.snapshot.isUpgrading else { return nil }
-            try await commit()
-            isCommitted = true
+            try await migrator.round()
             return nil
         }
+    }
+
+    /// Runs the remaining steps, and commits them all if the last node is upgraded.
+    mutating func round() async throws {
+        if !hasOwners, api.snapshot.pendingMigrations.contains(.stackOwners) { try await StackOwnersStep.run(api) }
+        hasOwners = true
+        guard !isCommitted, !api.snapshot.isUpgrading else { return }
+        try await commit()
+        isCommitted = true
     }
 
     private func commit() async throws {
