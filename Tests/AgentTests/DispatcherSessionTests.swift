@@ -250,6 +250,7 @@ struct DispatcherSessionTests {
             manager.received.compactMap { if case .networksApplied(let revision) = $0 { revision } else { nil } }
         }
         try await eventually { acknowledged() == [4] }
+        #expect(manager.registrations.first?.allAbilities.contains(.imageSharing) == false, "it has no images")
         let next = NetworkStateChanges(base: 4, revision: 6)
         manager.say(.assignmentChanges(AssignmentChanges(sequence: 2, networkChanges: next)))
         try await eventually { acknowledged() == [4, 6] }

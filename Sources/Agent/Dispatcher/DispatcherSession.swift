@@ -231,9 +231,6 @@ public actor DispatcherSession {
             group.addTask { try await self.registerAgain(connection, changes) }
             if let images = worker.images {
                 group.addTask { try await images.reportChanges(over: connection) }
-            } else {
-                // The leader waits for the report of every node.
-                try await connection.send(.images(ImageReport(isWhole: true, images: [])))
             }
             if let reporter { group.addTask { try await reporter.run() } }
             if let work = volumes?.work {
