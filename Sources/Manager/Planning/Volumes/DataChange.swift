@@ -100,7 +100,9 @@ package struct DataChange {
         let elsewhere = existing.contains { $0.nodeID == record.nodeID } ? nil : foreign
         let successor = existing.first { $0.isSuccessor(of: record) }
         let isBehind = successor.map { task.hasRun(with: use.source, since: $0.createdAt, snapshot) } ?? false
-        if place == nil || mount.volumeOptions?.subpath?.isEmpty == false || record.volume.folderKind == .file {
+        if node == nil {
+            obstacle = "the node \(record.hostname) was removed"
+        } else if place == nil || mount.volumeOptions?.subpath?.isEmpty == false || record.volume.folderKind == .file {
             obstacle = "only whole directories on the node's own disks are copied"
         } else if FolderPath.overlap(next, use.source) {
             obstacle = "one of the directories contains the other"

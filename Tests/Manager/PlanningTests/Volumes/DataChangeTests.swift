@@ -94,6 +94,14 @@ struct DataChangeTests {
         #expect(refusal?.description.contains("because one of the directories contains the other") == true)
     }
 
+    @Test func copyFromARemovedNodeIsRefusedWithTheReason() throws {
+        var test = try running(with: "old")
+        try choose(VolumeReplacement(of: "old", by: "new", copies: true), &test)
+        try test.world.commit { $0.delete(Node.self, "node2") }
+        let refusal = #expect(throws: Refusal.self) { try check(test, ["new:/data"]).check() }
+        #expect(refusal?.description.contains("was removed") == true)
+    }
+
     @Test func globalServiceIsToldThatNothingIsCopied() throws {
         let test = try running(with: "/srv/db")
         var former = try #require(test.world.snapshot.get(Service.self, "db"))
