@@ -36,37 +36,9 @@ package enum ComposeLifetime {
             && !RouteSet.mayBeIn(spec) && spec.taskTemplate.containerSpec?.healthcheck?.isActive != true
     }
 
-    /// The last ended task of each slot of a service that may run once; empty unless all have failed with the present settings.
-    package static func failedAttempts(of service: Service, _ snapshot: Snapshot) -> [ClusterTask] {
-        guard mayRunOnce(service.spec) else { return [] }
-        let slots = Slot.group(snapshot.tasks(ofService: service.id))
-        let failed = slots.compactMap { $0.tasks.last(where: \.status.state.isTerminal) }.filter {
-            [.failed, .rejected].contains($0.status.state) && !TaskFactory.isDirty($0, in: service, snapshot)
-        }
-        return failed.count == slots.count ? failed : []
-    }
-
-    /// Leaves a failing one-time service as `restart: "no"` would: failed, and with a paused update that the next deployment repeats.
-    /// A rollback needs it until all managers know `Service.isRestored`.
-    package static func endAttempts(of service: Service, in transaction: inout Transaction) throws {
-        let failed = Set(failedAttempts(of: service, transaction.snapshot).map(\.id))
-        guard !failed.isEmpty else { return }
-        for var task in transaction.snapshot.tasks(ofService: service.id)
-        where failed.contains(task.id) || !task.status.state.isTerminal {
-            if failed.contains(task.id) { task.isFinal = true } else { task.desiredState = .remove }
-            try transaction.put(task)
-        }
-        var paused = service
-        paused.updateStatus = UpdateStatus(
-            state: UpdateState.paused, startedAt: service.updateStatus?.startedAt ?? transaction.now,
-            message: "its task has failed, and the stack was rolled back")
-        try transaction.put(paused)
-    }
-
     /// The newest release of the service's stack; nil if `docker stack deploy` has written the service since.
     private static func release(of service: Service, _ snapshot: Snapshot) -> StackRelease? {
         let spec = service.spec
-        // A stack gets its owner once all managers know the members of tasks that these rules set.
         guard let stack = spec.stack, snapshot.get(StackSettings.self, stack)?.owner != nil,
             spec.labels?[Label.replicas.name] != nil || spec.mode?.replicated == nil || spec.group != nil
         else { return nil }

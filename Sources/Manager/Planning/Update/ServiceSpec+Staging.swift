@@ -27,9 +27,6 @@ extension ServiceSpec {
             .flatMap { (0..<100).contains($0) ? $0 : nil }
     }
 
-    /// Whether a manager of an earlier version would update the service in another way than its labels say.
-    package var hasStagedUpdates: Bool { canaries != nil || asksForBlueGreen }
-
     /// - Throws: `Refusal` that names the label.
     package func checkUpdateLabels() throws(Refusal) {
         if let text = labels?[Label.maxErrors.name], maxErrorShare == nil {

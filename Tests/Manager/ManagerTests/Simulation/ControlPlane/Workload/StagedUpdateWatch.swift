@@ -8,7 +8,8 @@ struct StagedUpdateWatch {
     unowned let simulation: ControlPlaneSimulation
 
     func check(_ before: Snapshot, _ after: Snapshot) {
-        for service in after.all(Service.self) where service.spec.hasStagedUpdates && !service.spec.isGlobal {
+        for service in after.all(Service.self)
+        where (service.spec.canaries != nil || service.spec.asksForBlueGreen) && !service.spec.isGlobal {
             guard let former = before.get(Service.self, service.id) else { continue }
             if service.spec.isBlueGreen {
                 checkRequests(of: service, was: former, before, after)
