@@ -79,7 +79,7 @@ build: deps
 	MARTLET_WARNINGS=errors $(PROGRAMS)
 
 release: deps
-	@echo 'make release: 10 to 25 minutes on two cores the first time'
+	@echo 'make release: 10 to 30 minutes on two cores the first time'
 	$(PROGRAMS) $(RELEASE)
 
 # These take the programs from $(BUILT) and build nothing: BUILT=.build/debug packages a debug build.
@@ -107,7 +107,7 @@ install:
 	BUILT=$(BUILT) deploy/package/stage '$(DESTDIR)' $(PREFIX) /etc/systemd/system
 
 test: deps
-	@echo 'make test: 15 to 50 minutes on two cores, depending on their speed'
+	@echo 'make test: 20 to 60 minutes on two cores, depending on their speed'
 	SWIFT=$(SWIFT) BUILD_FLAGS='$(TEST_FLAGS)' Tests/run
 
 check: deps
@@ -250,10 +250,10 @@ bench-placement: deps
 	.build/release/replay-placement '$(TRACES)' $(CLUSTERS)
 
 demo:
-	@echo 'make demo: four to eight minutes on two cores the first time, half a minute later'
+	@echo 'make demo: four to eleven minutes on two cores the first time, half a minute later'
 	@echo '1/3 installing what is missing (the first time: half a minute)'
 	@$(DEPS) build run demo
-	@echo '2/3 building clusterd and clusterctl (the first time: three to seven minutes on two cores)'
+	@echo '2/3 building clusterd and clusterctl (the first time: three to ten minutes on two cores)'
 	@$(DEMO_BUILD)
 	@echo '3/3 starting five hosts and a service on them (20 seconds)'
 	@BIN=$(CURDIR)/.build-demo/debug deploy/demo/run
@@ -266,7 +266,7 @@ run:
 	@$(DEPS) run $(if $(BIN),libraries,build)
 	@deploy/run/start --check
 ifeq ($(BIN),)
-	@echo 'building clusterd and clusterctl (the first time: three to seven minutes on two cores)'
+	@echo 'building clusterd and clusterctl (the first time: three to ten minutes on two cores)'
 	@$(DEMO_BUILD)
 endif
 	@BIN='$(or $(BIN),.build-demo/debug)' deploy/run/start
