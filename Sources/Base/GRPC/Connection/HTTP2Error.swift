@@ -22,7 +22,7 @@ public struct HTTP2Error: Error, Equatable, CustomStringConvertible {
         self.description = description
     }
 
-    /// From the negative result of a function of nghttp2.
+    /// Describes the error code that a function of nghttp2 has returned.
     init(library result: Int) {
         self.init(.protocolError, "HTTP/2 failed: \(String(cString: nghttp2_strerror(Int32(result))))")
     }

@@ -26,7 +26,7 @@ final class HTTP2Session {
     enum Limits {
         /// Bytes of one stream that wait to be taken.
         static let streamWindow: Int = 1 << 20
-        /// The same for all streams. nghttp2 reopens a window when half of it is taken, so three unread streams block no others.
+        /// The window that all streams share. nghttp2 reopens a window when half of it is taken, so three unread streams block no others.
         static let connectionWindow: Int = 6 * streamWindow
         /// Concurrent streams. `buildx bake` holds up to four for each target, and needs them all to make progress.
         static let streams: Int = 2_048

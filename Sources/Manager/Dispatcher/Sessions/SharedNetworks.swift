@@ -24,7 +24,7 @@ struct SharedNetworks: Sendable {
 
         /// How the content differs from an earlier one.
         struct Difference {
-            /// With packed endpoints; nil if nothing has changed.
+            /// The changes with their endpoints packed; nil if nothing has changed.
             let packed: SharedNetworkChanges?
             let hasSamePeers: Bool
 

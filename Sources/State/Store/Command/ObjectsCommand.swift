@@ -8,7 +8,7 @@ internal import Platform
 /// (0: must not exist)`, then for a put the object's bytes, and for progress those of the change.
 struct ObjectsCommand: CommandKind {
     static let current = ObjectsCommand(name: "objects-4")
-    /// With the kinds in the logs of previous releases.
+    /// The current kind, and those that only the logs of previous releases have.
     static let all: [ObjectsCommand] = [
         current, ObjectsCommand(name: "objects-3"), ObjectsCommand(name: "objects-2", hasAuthor: false),
         ObjectsCommand(name: "objects", hasAuthor: false, hasProgress: false),

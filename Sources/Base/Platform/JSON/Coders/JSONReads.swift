@@ -2,7 +2,7 @@
 final class JSONReads {
     /// The fields that a type accepts without reading them.
     private let ignoredFields: (Any.Type) -> Set<String>
-    /// By token. Errors spell a field as the model does.
+    /// The coding key of each token that was read, so that errors spell a field as the model does.
     var keys: [Int: any CodingKey] = [:]
     /// The tokens of ignored fields.
     private(set) var ignored: Set<Int> = []
