@@ -196,7 +196,8 @@ struct ManagerRoleTests {
             try await manager.change(down.id) { node in
                 node.clusterAddress = "\(silent.address)"
                 // Otherwise the leader calls it now and then.
-                (node.status.state, node.status.message) = (.down, NodeStatus.left)
+                node.status.state = .down
+                node.status.note(.left)
             }
             await manager.role.callAllNodes()
             #expect(whereabouts.found.map(\.nodeID) == [manager.identity.nodeID])

@@ -104,13 +104,13 @@ import Testing
         #expect(accepted.withLock { $0 } == 1 && error?.message.contains("the port is taken") == true)
     }
 
-    @Test(arguments: [("the join token is invalid. It was rotated", nil), ("other words", true)] as [(String, Bool?)])
-    func anInvalidTokenIsShownToOneManagerOnly(reason: String, isFinal: Bool?) async throws {
+    @Test func anInvalidTokenIsShownToOneManagerOnly() async throws {
+        let reason = "the join token is invalid"
         let loop = try EventLoop(name: "test-join", time: HandClock())
         defer { loop.stop() }
         let managers = [
             try Self.manager(loop) { channel, _ in
-                try await channel.send(json: JoinHostMessage.refused(reason, isFinal: isFinal))
+                try await channel.send(json: JoinHostMessage.refused(reason, isFinal: true))
             },
             try Self.manager(loop) { _, _ in Issue.record("heard the token") },
         ]

@@ -41,13 +41,14 @@ final class TestLink: DispatchConnection {
 
     func register(
         _ nodeID: String, address: String = "192.0.2.1", cluster: String? = nil, statuses: [TaskStatusUpdate] = [],
-        abilities: [HostAbility] = TestCluster.abilities, problem: String? = nil, isShuttingDown: Bool? = nil
+        abilities: [HostAbility] = TestCluster.abilities, problem: String? = nil, isShuttingDown: Bool? = nil,
+        after session: Session? = nil
     ) {
-        say(
-            .register(
-                Registration(
-                    description: TestCluster.description(nodeID), dataPathAddress: address, clusterAddress: cluster,
-                    statuses: statuses, abilities: abilities, problem: problem, isShuttingDown: isShuttingDown)))
+        var registration = Registration(
+            description: TestCluster.description(nodeID), dataPathAddress: address, clusterAddress: cluster,
+            statuses: statuses, abilities: abilities, problem: problem, isShuttingDown: isShuttingDown)
+        registration.formerSession = session?.id
+        say(.register(registration))
     }
 
     func report(_ taskID: String, _ state: TaskState) {

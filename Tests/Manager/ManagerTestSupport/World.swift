@@ -144,7 +144,7 @@ struct World {
         reconciler = Reconciler()
         for node in snapshot.all(Node.self) where node.status.state == .ready {
             try change(Node.self, node.id) {
-                $0.status = NodeStatus(state: .unknown, message: NodeStatus.leaderChanged, address: $0.status.address)
+                $0.status = NodeStatus(state: .unknown, because: .leaderChanged, address: $0.status.address)
             }
         }
     }

@@ -5,6 +5,7 @@ import Testing
 
 @testable import Store
 
+/// scenarios.md, Raft and storage, 19.
 @Suite struct RowConversionTests {
     private static let error = "task: non-zero exit (1)"
 

@@ -200,6 +200,7 @@ import Testing
         #expect(try transaction.commands().isEmpty)
     }
 
+    /// scenarios.md, Raft and storage, 19.
     @Test func commandsOfTheFutureStopTheMember() throws {
         let store = Store()
         let future = Command(kind: "telepathy", payload: [])

@@ -46,7 +46,10 @@ import Testing
     }
 
     private func jsonCommands(of transaction: Transaction, after base: Snapshot) throws -> [Command] {
-        let changed = transaction.snapshot.all(ClusterTask.self) { $0 != base.get(ClusterTask.self, $0.id) }
+        let changed = transaction.snapshot.all(ClusterTask.self) {
+            let key = Store.RowKey(table: "task", id: $0.id)
+            return transaction.snapshot.row(key) !== base.row(key)
+        }
         let writes = try changed.map {
             ObjectsCommand.Write(
                 table: "task", id: $0.id, expected: $0.version.index, object: try ObjectCoding.encode($0))

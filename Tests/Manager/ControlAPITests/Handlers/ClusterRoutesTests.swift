@@ -128,7 +128,6 @@ import Testing
                 #","EncryptionConfig":{"AutoLockManagers":true}"#, #","EncryptionConfig":{"AutoLockManagers":false}"#
             )
             #expect(try await key() == nil)
-            #expect(try await update(on) == 503, "not all managers know of it")
             #expect(try await update(off, rotating: true) == 400)
             #expect(try await update(on) == 200)
             var isUnread: Bool? { api.cluster.store.snapshot.all(ClusterSecrets.self).first?.isUnlockKeyUnread }

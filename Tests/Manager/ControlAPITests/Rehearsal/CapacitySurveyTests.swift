@@ -129,6 +129,9 @@ import Testing
 
     @Test func anOverloadByATaskWithAShareGivesTheCommandThatReplacesIt() throws {
         var cluster = try MeasuredWorld(nodes: 2)
+        let node = try #require(cluster.world.snapshot.get(Node.self, "node1"))
+        let share = NodeVolume(name: "/mnt/share", mounting: "nfs")
+        try cluster.world.commit { try $0.put(ClusterVolume(share, on: node, state: .present, at: $0.now)) }
         try cluster.add("media", using: 7_600, on: "node1") {
             $0.taskTemplate.containerSpec?.mounts = [Mount(type: .bind, source: "/mnt/share", target: "/d")]
         }

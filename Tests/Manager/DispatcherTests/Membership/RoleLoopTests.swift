@@ -82,7 +82,7 @@ import Testing
         try await Self.run { cluster in
             for id in ["late", "here"] {
                 try await cluster.addNode(id, state: .unknown)
-                try await cluster.change(Node.self, id) { $0.status.message = NodeStatus.letIn }
+                try await cluster.change(Node.self, id) { $0.status.note(.joined) }
             }
             try await cluster.change(Node.self, "here") { $0.status = NodeStatus(state: .ready) }
             try await Task.sleep(for: .milliseconds(300))

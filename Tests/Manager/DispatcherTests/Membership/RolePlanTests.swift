@@ -164,7 +164,7 @@ import Testing
 
     @Test func admittedNodeThatNeverCameIsNamed() {
         var late = Self.node("w1", wished: .worker)
-        late.status = NodeStatus(state: .down, message: NodeStatus.letIn)
+        late.status = NodeStatus(state: .down, because: .joined)
         let here = Self.node("m1", wished: .manager)
         #expect(RolePlan([late, here], [Self.member("m1", leads: true)]).silent == ["w1"])
     }
@@ -172,7 +172,7 @@ import Testing
     /// Its agent may not reach its own advertise address, behind a NAT for example.
     @Test func aLeaderIsNeverOneThatNeverCame() {
         var founder = Self.node("m1", wished: .manager)
-        founder.status = NodeStatus(state: .down, message: NodeStatus.letIn)
+        founder.status = NodeStatus(state: .down, because: .joined)
         #expect(RolePlan([founder], [Self.member("m1", leads: true)]).silent.isEmpty)
     }
 

@@ -59,7 +59,7 @@ import Testing
         #expect(targets(world, "a.test") == others && others.count == 1)
     }
 
-    @Test(arguments: [NodeStatus(state: .down), NodeStatus(state: .unknown, message: NodeStatus.daemonStopped)])
+    @Test(arguments: [NodeStatus(state: .down), NodeStatus(state: .unknown, because: .daemonStopped)])
     func addressesThatAnAbsentProxyKnowsAreNotGivenOutUntilItsNodeReturns(status: NodeStatus) throws {
         var world = try World(seed: 30, nodes: 2)
         for node in ["node1", "node2"] {

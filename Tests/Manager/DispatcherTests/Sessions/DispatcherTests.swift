@@ -167,9 +167,10 @@ import Testing
         try await withDispatcher { cluster, dispatcher in
             let first = connect(dispatcher, "n1")
             first.register("n1")
+            let session = try #require(await first.session())
             _ = try #require(await first.assignments())
             let second = connect(dispatcher, "n1")
-            second.register("n1")
+            second.register("n1", after: session)
             _ = try #require(await second.assignments())
             await first.untilClosed()
             try await cluster.addTask("t3", node: "n1", state: .assigned)
@@ -183,7 +184,14 @@ import Testing
             for link in links { link.register("n1") }
             try await eventually { await dispatcher.connection(of: "n1") != nil }
             let last = await withTaskGroup(of: Void.self) { group in
-                for link in links { group.addTask { await link.untilClosed() } }
+                for link in links {
+                    group.addTask {
+                        // A registration that finds a session challenges it, and is refused if it answers.
+                        while let message = await link.hear() {
+                            if case .challenge(let number) = message { link.say(.present(number)) }
+                        }
+                    }
+                }
                 for _ in 1..<links.count { await group.next() }
                 // Nobody listens any more to a link that is not waited for: it ends with the dispatcher's next word.
                 defer { group.cancelAll() }

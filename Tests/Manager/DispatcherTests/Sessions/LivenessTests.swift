@@ -76,7 +76,8 @@ extension Liveness.Findings {
     func aNodeThatAnnouncedItsStopIsAwaitedForAMinute(isNewLeader: Bool) async throws {
         let cluster = try await cluster(nodes: 1)
         try await cluster.change(Node.self, "n1") {
-            ($0.status.state, $0.status.message) = (.unknown, NodeStatus.daemonStopped)
+            $0.status.state = .unknown
+            $0.status.note(.daemonStopped)
         }
         var liveness = Liveness(cluster.snapshot, begin: isNewLeader ? .seconds(100) : .zero)
         if !isNewLeader { liveness.heard("n1", at: .seconds(100)) }

@@ -65,7 +65,7 @@ import Testing
         var world = try World.withDatabase()
         try world.report([data], from: "node2", folder: "disk")
         try world.stop("node2")
-        if former == "left" { try world.change(Node.self, "node2") { $0.status.message = NodeStatus.left } }
+        if former == "left" { try world.change(Node.self, "node2") { $0.status.note(.left) } }
         if former == "removed" { try world.commit { $0.delete(Node.self, "node2") } }
         try world.settle()
         #expect(world.waits("db").count == 1)

@@ -267,7 +267,7 @@ import Testing
         let lost = try #require(world.running("web").first)
         let node = try #require(lost.nodeID)
         world.machines[node]?.isUp = false
-        try world.change(Node.self, node) { $0.status = NodeStatus(state: .down, message: NodeStatus.left) }
+        try world.change(Node.self, node) { $0.status = NodeStatus(state: .down, because: .left) }
         try world.reconcile()
         #expect(world.snapshot.get(ClusterTask.self, lost.id)?.status.state == .orphaned)
         let next = world.snapshot.tasks(ofService: "web").filter { $0.nodeID != node && !$0.status.state.isTerminal }

@@ -112,7 +112,7 @@ import Testing
             if world.random.chance(10), let id = world.random.pick(world.machines.keys.sorted()) {
                 // As a node that leaves says it.
                 world.machines[id]?.isUp = false
-                try world.change(Node.self, id) { $0.status = NodeStatus(state: .down, message: NodeStatus.left) }
+                try world.change(Node.self, id) { $0.status = NodeStatus(state: .down, because: .left) }
             }
             if world.random.chance(70) { try world.reconcile() }
             try world.stepAgents()

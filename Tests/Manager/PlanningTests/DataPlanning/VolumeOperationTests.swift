@@ -207,7 +207,8 @@ import Testing
             $0.taskTemplate.placement = Placement(constraints: ["node.hostname!=node3"])
         }
         #expect(refusal(to: "node3")?.hasPrefix("db.1 cannot run on node3: ") == true)
-        #expect(refusal(to: nil)?.hasPrefix("no other node can take the volume data. node1 runs") == true)
+        try cluster.world.set("node1", .pause)
+        #expect(refusal(to: nil)?.hasPrefix("no other node can take the volume data. node1 is not ready") == true)
         var used = NodeVolume(name: "data")
         used.containers = ["visitor"]
         try cluster.world.report([used], from: "node2")

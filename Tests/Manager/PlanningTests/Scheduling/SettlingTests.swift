@@ -10,7 +10,7 @@ import Testing
     private func nodes(ready: Int, doubted: Int) -> [Node] {
         (0..<(ready + doubted)).map { number in
             var node = TestCluster.node("n\(number)")
-            if number >= ready { node.status = NodeStatus(state: .unknown, message: NodeStatus.leaderChanged) }
+            if number >= ready { node.status = NodeStatus(state: .unknown, because: .leaderChanged) }
             return node
         }
     }
@@ -56,7 +56,7 @@ import Testing
         var settling = Settling()
         var nodes = nodes(ready: 1, doubted: 2)
         nodes[1].spec.availability = .drain
-        nodes[2].status.message = NodeStatus.letIn
+        nodes[2].status.note(.joined)
         settling.look(at: nodes, now: .zero)
         #expect(settling.wait(at: .zero) == nil)
     }

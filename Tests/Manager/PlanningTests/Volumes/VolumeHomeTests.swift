@@ -114,7 +114,7 @@ import Testing
             if note == nil { try world.stepAgents() }
         }
         #expect(note == "volume data stays on node \(home): down")
-        let assigned = TaskStatus(timestamp: world.now, state: .assigned, error: note)
+        let assigned = try #require(world.snapshot.tasks(ofService: "db").first { $0.status.state == .assigned }).status
         let running = TaskStatus(timestamp: world.now, state: .running)
         #expect(TaskNote.kept(from: assigned, in: running).error == note)
         let failed = TaskStatus(timestamp: world.now, state: .failed, error: "exit 1")
