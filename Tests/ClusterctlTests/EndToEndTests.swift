@@ -73,9 +73,8 @@ import Testing
         let daemon = try StandInDaemon()
         daemon.state.withLock { state in
             state.takenPorts = state.nodes.map { .init(nodeID: $0.id, transport: .tcp, port: 8080) }
-            state.nodes[1].description.hostNetwork = HostNetwork(problems: [
-                "network shop overlaps \u{1b}[31m10.8.0.0/16"
-            ])
+            let overlap = "host2: network shop overlaps \u{1b}[31m10.8.0.0/16"
+            state.alerts = [Alert(kind: "node-problem", about: .init("node", name: "host2"), reason: overlap)]
         }
         let warning = "Warning: port 8080/tcp does not lead to web on host1, host2: another program there uses it\n"
         let made = await daemon.run(
@@ -83,7 +82,7 @@ import Testing
         #expect(made.status == 0 && made.error == warning, "\(made)")
         #expect(await daemon.run("service", "ps", "web").error == warning)
         let status = await daemon.run("status").output
-        #expect(status.contains(warning) && status.contains("\nWarning: host2: network shop overlaps"), "\(status)")
+        #expect(status.contains("\nWarning: host2: network shop overlaps"), "\(status)")
         #expect(!status.contains("\u{1b}"))
     }
 

@@ -170,7 +170,6 @@ extension StandInDaemon {
         }
         router.get("/containers/json") { _ in try .json([String]()) }
         router.post("/containers/shop/restart") { _ in throw HTTPError(.notFound, "No such container: shop") }
-        router.get("/volumes") { _ in try .json(["Volumes": [String]()]) }
         router.get("/images/json") { _ in
             HTTPResponse(
                 .ok,

@@ -21,6 +21,7 @@ import Testing
         task.status = TaskStatus(
             timestamp: task.createdAt, state: state, error: error,
             containerStatus: .init(containerID: id, exitCode: exit))
+        if error != nil, exit != nil { task.status.reason = .exited }
         task.status.containerStatus?.firstStart = firstStart.map { FirstStart($0, taskID: "a", source: "shop_data") }
         return task
     }

@@ -62,6 +62,7 @@ public final class Row<Object: ClusterObject>: AnyRow {
     public var anyObject: any ClusterObject { object }
     public var taskRecord: TaskRecord? { if case .taskRecord(let record) = form { record } else { nil } }
 
+    /// See `AnyRow.converted(by:)`.
     public func converted(by steps: ArraySlice<Migration>) -> (any AnyRow)? {
         var next = object
         for step in steps { step.convert(&next) }
