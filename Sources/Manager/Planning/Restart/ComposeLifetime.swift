@@ -2,7 +2,7 @@ import DockerAPI
 package import Model
 import Platform
 import RouteLabels
-package import Store
+import Store
 
 /// The rules by which the tasks of a release start and end as under Docker Compose. All other tasks follow those of Swarm.
 package enum ComposeLifetime {
