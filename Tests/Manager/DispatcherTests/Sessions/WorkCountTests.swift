@@ -16,7 +16,8 @@ import Testing
         let small = try await CountedLeader(nodes: 40, services: 2).measure()
         let large = try await CountedLeader(nodes: 400, services: 20).measure()
         check("entries of a join", small.join.entries, large.join.entries, count: 3, bytes: 3_500)
-        check("messages of a join", small.join.messages, large.join.messages, count: 4, bytes: 8_000)
+        // The registration, the session, the volume orders, the sites and the assignments.
+        check("messages of a join", small.join.messages, large.join.messages, count: 5, bytes: 8_000)
         check("entries of a task", small.task.entries, large.task.entries, count: 2, bytes: 3_000)
         check("messages of a task", small.task.messages, large.task.messages, count: 2, bytes: 2_000)
     }
