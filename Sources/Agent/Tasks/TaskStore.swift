@@ -52,15 +52,14 @@ final class TaskStore {
                 .unsupported, "\(path) was written by a newer version of clusterd (schema \(version)). Upgrade this one"
             )
         }
-        // Nothing is written where nothing is to be changed: the disk may be full.
-        if version < Self.schemaVersion {
-            try database.execute(
-                """
-                CREATE TABLE IF NOT EXISTS tasks (id TEXT PRIMARY KEY, task BLOB NOT NULL, status BLOB NOT NULL);
-                CREATE TABLE IF NOT EXISTS networks (id INTEGER PRIMARY KEY CHECK (id = 0), state BLOB NOT NULL);
-                """)
-            try database.setUserVersion(Self.schemaVersion)
-        }
+        // This writes nothing if the tables exist: the disk may be full.
+        try database.execute(
+            """
+            CREATE TABLE IF NOT EXISTS tasks (id TEXT PRIMARY KEY, task BLOB NOT NULL, status BLOB NOT NULL);
+            CREATE TABLE IF NOT EXISTS networks (id INTEGER PRIMARY KEY CHECK (id = 0), state BLOB NOT NULL);
+            CREATE TABLE IF NOT EXISTS network_changes (id INTEGER PRIMARY KEY, changes BLOB NOT NULL);
+            """)
+        if version < Self.schemaVersion { try database.setUserVersion(Self.schemaVersion) }
         put = try database.prepare("INSERT OR REPLACE INTO tasks (id, task, status) VALUES (?, ?, ?)")
         putStatus = try database.prepare("UPDATE tasks SET status = ? WHERE id = ?")
         drop = try database.prepare("DELETE FROM tasks WHERE id = ?")
@@ -121,15 +120,9 @@ final class TaskStore {
             return nil
         }
         guard var state = whole else { return nil }
-        // Earlier versions have none.
-        let hasJournal =
-            try database.prepare("SELECT 1 FROM sqlite_master WHERE name = 'network_changes'").firstRow { _ in true }
-            ?? false
-        guard hasJournal else { return state }
         let journal = try database.prepare("SELECT changes FROM network_changes ORDER BY id").rows { $0.blob(0) }
         for bytes in journal {
-            // An earlier version writes whole states only, and leaves changes of older ones behind. What is missing comes from the
-            // managers.
+            // The managers send what is missing.
             guard let changes = try? JSON.decode(NetworkStateChanges.self, from: bytes),
                 let next = state.applying(changes)
             else { break }
@@ -154,9 +147,6 @@ final class TaskStore {
         let bytes = try JSON.encode(state)
         try database.transaction {
             try database.prepare("INSERT OR REPLACE INTO networks (id, state) VALUES (0, ?)").run([.blob(bytes)])
-            // Beside the tables of e1f7ec4, which reads this schema.
-            try database.execute(
-                "CREATE TABLE IF NOT EXISTS network_changes (id INTEGER PRIMARY KEY, changes BLOB NOT NULL)")
             try database.execute("DELETE FROM network_changes")
         }
         journalRoom = max(bytes.count, Self.leastJournal)

@@ -107,10 +107,9 @@ struct WireGuardInterface: Sendable {
     /// Deletes the key as well, and waits for the end of `wireguard-go`.
     func removeAll() throws {
         let wasThere = try remove()
-        // Earlier versions wrote the settings under another name first.
-        for path in [keyPath, settingsPath, "\(settingsPath).new"] { try Files.unlink(path) }
-        // The folder of all nodes stays if another one has a key.
-        for path in [directory, Files.parent(of: directory)] { rmdir(path) }
+        try Files.remove(directory)
+        // The directory of all nodes stays if another one has a key.
+        rmdir(Files.parent(of: directory))
         try WireGuard.cleanUp(after: name, in: wasThere ? cgroup : nil)
     }
 }

@@ -3,7 +3,7 @@ import HTTP
 import Platform
 
 /// The keys of a lock, as `consul lock` has them. A lock for one command is the key `PREFIX/.lock`, which its holder's session holds.
-/// For several it is a `Semaphore`. Former versions had a key for each command, `PREFIX/.lock.2` and so on.
+/// For several it is a `Semaphore`.
 struct LockKeys: Sendable, Equatable {
     /// The flags by which Consul's clients mark a key as a lock.
     static let flags: UInt64 = 0x2ddc_cbc0_58a5_0c18
@@ -29,18 +29,6 @@ struct LockKeys: Sendable, Equatable {
 
     /// Whether the key is a lock for one command.
     static func isLock(_ entry: KeyValueStore.Entry) -> Bool { entry.raw["Flags"]?.integer == Int64(flags) }
-
-    /// - Parameter slot: from 1 on.
-    func key(_ slot: Int) -> String { slot == 1 ? root : "\(root).\(slot)" }
-
-    /// The slot of a key; nil for one that is no part of this lock.
-    func slot(of key: String) -> Int? {
-        guard let rest = key.after(bytes: root) else { return nil }
-        if rest.isEmpty { return 1 }
-        guard let slot = rest.after(bytes: ".").flatMap({ Int($0) }), slot > 1, self.key(slot).hasSameBytes(as: key)
-        else { return nil }
-        return slot
-    }
 }
 
 /// The description of a lock's holder in the value of its key.
@@ -100,17 +88,15 @@ struct LockReading: Sendable, Equatable {
             (slots, foreignKey) = (semaphore.places, semaphore.foreignKey)
             return
         }
-        for entry in entries {
-            guard let slot = keys.slot(of: entry.key) else { continue }
-            slots[slot] = Slot(entry)
-            if LockKeys.isLock(entry) { continue }
-            let state = Semaphore.isOne(entry) ? try? HTTPJSON.decode(Semaphore.State.self, from: entry.value) : nil
-            if let state, let holder = state.holders?.keys.min() {
-                // Several commands share it.
-                slots[slot] = Slot(session: holder, note: LockNote(holder: "session \(holder)", limit: state.limit))
-            } else {
-                foreignKey = entry.key
-            }
+        guard let entry = entries.first(where: { $0.key.hasSameBytes(as: keys.root) }) else { return }
+        slots[1] = Slot(entry)
+        if LockKeys.isLock(entry) { return }
+        let state = Semaphore.isOne(entry) ? try? HTTPJSON.decode(Semaphore.State.self, from: entry.value) : nil
+        if let state, let holder = state.holders?.keys.min() {
+            // Several commands share it.
+            slots[1] = Slot(session: holder, note: LockNote(holder: "session \(holder)", limit: state.limit))
+        } else {
+            foreignKey = entry.key
         }
     }
 }

@@ -81,7 +81,7 @@ struct LockRequests: Sendable {
         let query: [(String, String?)] = [("acquire", session), ("flags", "\(LockKeys.flags)")]
         do {
             let response = try await request(
-                .put, ["kv", keys.key(slot)], query: query, body: try JSON.encode(note))
+                .put, ["kv", keys.root], query: query, body: try JSON.encode(note))
             return try await response.decode(Bool.self) ? .done : .refused
         } catch let error as EngineError where error.message.contains("invalid session") {
             return .noSession

@@ -40,10 +40,9 @@ struct Semaphore: Sendable {
     init(_ entries: [KeyValueStore.Entry], of keys: LockKeys) {
         self.keys = keys
         var state = State(limit: keys.limit)
-        for entry in entries {
-            guard let place = keys.slot(of: entry.key) else { continue }
-            if place == 1 { version = entry.modify }
-            if place == 1, Self.isOne(entry) {
+        if let entry = entries.first(where: { $0.key.hasSameBytes(as: keys.root) }) {
+            version = entry.modify
+            if Self.isOne(entry) {
                 if let known = try? HTTPJSON.decode(State.self, from: entry.value) {
                     state = known
                 } else if !entry.value.isEmpty {
@@ -52,9 +51,9 @@ struct Semaphore: Sendable {
             } else if !LockKeys.isLock(entry) {
                 foreignKey = entry.key
             } else if entry.session != nil {
-                // A lock for one command, or a place as former versions kept it.
-                places[place] = LockReading.Slot(entry)
-                isLocked = isLocked || place == 1
+                // A lock for one command.
+                places[1] = LockReading.Slot(entry)
+                isLocked = true
             }
         }
         takePlaces(of: state, entries)

@@ -118,13 +118,9 @@ import Testing
         #expect(wide.handle(.released, at: .zero) == [.finish(.otherLimit(note))])
     }
 
-    @Test func keysOfOneLockAreToldFromOthers() {
+    @Test func keysOfALockAreThoseOfConsul() {
         let keys = LockKeys(prefix: "jobs/a/", limit: 3)
-        #expect(keys.key(1) == "jobs/a/.lock" && keys.key(3) == "jobs/a/.lock.3")
-        for slot in 1...12 { #expect(keys.slot(of: keys.key(slot)) == slot) }
-        for key in ["jobs/a/.lock.1", "jobs/a/.lock.02", "jobs/a/.locks", "jobs/a/.lock.x", "jobs/a"] {
-            #expect(keys.slot(of: key) == nil, "\(key)")
-        }
+        #expect(keys.root == "jobs/a/.lock" && keys.key(of: "session") == "jobs/a/session")
     }
 
     @Test func othersWaitLongerThanTheCommandCanLast() {

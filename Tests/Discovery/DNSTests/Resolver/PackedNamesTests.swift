@@ -26,12 +26,6 @@ import Testing
         #expect(try JSONDecoder().decode(PackedNames.self, from: json).state == Self.state)
     }
 
-    /// The file of a resolver that was started by an earlier version.
-    @Test func namesOfEarlierVersionsAreRead() throws {
-        let json = try JSONEncoder().encode(Self.state)
-        #expect(try JSONDecoder().decode(PackedNames.self, from: json).state == Self.state)
-    }
-
     @Test func damagedNamesAreRefused() async throws {
         #expect(throws: ResolverError.self) { try PackedNames.unpack([]) }
         #expect(throws: ResolverError.self) { try PackedNames.unpack(PackedNames.pack(Self.state) + [0]) }

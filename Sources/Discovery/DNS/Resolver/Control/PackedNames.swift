@@ -14,14 +14,8 @@ struct PackedNames: Codable, Sendable {
 
     init(_ state: NameState) { self.state = state }
 
-    /// Also reads the JSON object that earlier versions wrote.
     init(from decoder: any Decoder) throws {
-        let container = try decoder.singleValueContainer()
-        if let data = try? container.decode(Data.self) {
-            state = try Self.unpack([UInt8](data))
-        } else {
-            state = try container.decode(NameState.self)
-        }
+        state = try Self.unpack([UInt8](decoder.singleValueContainer().decode(Data.self)))
     }
 
     func encode(to encoder: any Encoder) throws {

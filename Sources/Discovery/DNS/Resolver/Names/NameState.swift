@@ -1,7 +1,7 @@
 public import Platform
 
 /// All names that a node's resolver answers for, network by network, as of one revision of the managers' state.
-public struct NameState: Codable, Sendable, Equatable {
+public struct NameState: Sendable, Equatable {
     public var revision: UInt64
     public var networks: [NetworkNames]
 
@@ -12,7 +12,7 @@ public struct NameState: Codable, Sendable, Equatable {
 }
 
 /// The names on one network.
-public struct NetworkNames: Codable, Sendable, Equatable {
+public struct NetworkNames: Sendable, Equatable {
     public var id: String
     /// Names also answer with this behind them: `web.app`.
     public var name: String
@@ -33,7 +33,7 @@ public struct NetworkNames: Codable, Sendable, Equatable {
 }
 
 /// A name and what it stands for. No addresses: the name is known, and has none now.
-public struct NameEntry: Codable, Sendable, Equatable {
+public struct NameEntry: Sendable, Equatable {
     public var name: String
     public var addresses: [HostAddress]
 
@@ -44,7 +44,7 @@ public struct NameEntry: Codable, Sendable, Equatable {
 }
 
 /// The name of an address; the answer appends the network's name.
-public struct NamePointer: Codable, Sendable, Equatable {
+public struct NamePointer: Sendable, Equatable {
     public var address: HostAddress
     public var name: String
 
