@@ -37,8 +37,8 @@ public actor NodeAgent {
         return worker
     }
 
-    /// Gives an owner to the anonymous volumes of containers that were created without one: by an earlier version, or before their service
-    /// had a single replica. The youngest task of a slot has the data.
+    /// Gives an owner to the anonymous volumes of containers that were created without one, for example before their service had a
+    /// single replica. The newest task of a slot has the data.
     func passAnonymousVolumes() async {
         guard let worker else { return }
         let tasks = await worker.machines.values.map(\.task).filter(\.passesAnonymousVolumes)

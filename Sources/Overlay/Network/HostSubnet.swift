@@ -19,7 +19,7 @@ public struct HostSubnet: Sendable, Hashable {
     /// Subnets of the calling thread's namespace, ordered.
     ///
     /// Default routes are left out, and so are the two halves of the address space that VPNs use instead of one. So is
-    /// the leg on the ingress network that earlier versions gave the host: it goes when the node's network is made.
+    /// the interface that `NodeNetwork.removeHostLeg` removes.
     public static func all(nameServers: [IPv4Address]) throws -> [HostSubnet] {
         let route = try RouteSession()
         let names = Dictionary(try route.links().map { ($0.index, $0.name) }) { first, _ in first }

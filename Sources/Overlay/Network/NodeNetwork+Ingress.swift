@@ -4,8 +4,6 @@ import Platform
 
 /// The ingress router: how a published port without a task on this node leads to tasks on others.
 extension NodeNetwork {
-    private static let formerLegDrainMicroseconds: UInt32 = 1_000_000
-
     /// Makes the router while this node takes part in the ingress network.
     func reconcileRouter(_ state: NetworkState, isRepair: Bool) throws -> NetworkReport {
         var report = NetworkReport()
@@ -16,7 +14,7 @@ extension NodeNetwork {
             networkID: ingress.id, address: IPv4Prefix(address: address, length: ingress.subnet.length))
         let isKnown = router == leg
         if isKnown && !isRepair { return report }
-        if router == nil { try removeFormerLeg(on: ingress) }
+        if router == nil { try removeHostLeg(on: ingress) }
         var changes = try makeLegs(IngressRules.sandboxID, AttachedSandbox(legs: [leg], hasGateway: true)).changes
         changes += try sandbox(IngressRules.sandboxID).namespace.run { () throws -> Int in
             if try NamespaceSetting.has("ipv4/ip_forward", "1") { return 0 }
@@ -38,38 +36,6 @@ extension NodeNetwork {
         if let address = gatewayAddresses.removeValue(forKey: IngressRules.sandboxID) {
             gatewayAllocator?.release(address, at: .now)
         }
-    }
-
-    /// Earlier versions gave the host itself a leg on the ingress network, and their rules lead there until `reconcileHost`
-    /// replaces them. New connections wait that long. Open ones get a second to end: the router learns of one only from its
-    /// client, so a client that just waits for an answer would hang.
-    private func removeFormerLeg(on ingress: OverlayNetwork) throws {
-        let (name, subnet) = (configuration.ingressLeg, ingress.subnet.network)
-        try configuration.host.run {
-            let route = try RouteSession()
-            guard let leg = try route.link(named: name) else { return }
-            let filter = try PacketFilter()
-            let hold = FilterTable.Rule(.output(name) + .isNewConnection + [.verdict(.drop)])
-            try filter.replace(
-                FilterTable(
-                    name: name,
-                    chains: [.init("hold", .filter, .postrouting, priority: FilterTable.Priority.filter, [hold])]))
-            defer { try? filter.remove(name) }
-            usleep(Self.formerLegDrainMicroseconds)
-            try route.perform(RouteSession.discard(subnet))
-            try route.perform([RouteSession.deleteLink(leg)], ignoring: [ENODEV])
-            let tracked = try ConntrackSession()
-            try tracked.remove(try tracked.connections().filter { subnet.contains($0.replySource) })
-        }
-    }
-
-    /// The host's rules are those of this version. An earlier process may have been killed before it said so.
-    func finishUpgrade(_ state: NetworkState) throws {
-        guard !isUpgraded, let subnet = state.networks.first(where: \.isIngress)?.subnet.network else { return }
-        try configuration.host.run {
-            try RouteSession().perform([RouteSession.stopDiscarding(subnet)], ignoring: [ESRCH])
-        }
-        isUpgraded = true
     }
 
     /// What the router should do: nil if there is none. While a port leads only to tasks on this node, its entry stays as it is:

@@ -100,7 +100,7 @@ extension NodeNetwork {
         do { report.add(try reconcileProxy(state, isRepair: isRepair)) } catch {
             report.problems.append("the proxy's sandbox: \(error)")
         }
-        // Right before the host's rules: those of an earlier version lead past the router, and end with its former leg.
+        // The router comes right before the host's rules, because `removeHostLeg` holds new connections until they are replaced.
         do {
             report.add(try reconcileRouter(state, isRepair: isRepair))
             report.add(try reconcileClientAddresses(state, isRepair: isRepair))
@@ -108,7 +108,7 @@ extension NodeNetwork {
             report.problems.append("ingress router: \(error)")
         }
         report.add(try reconcileHost(isRepair: isRepair))
-        try finishUpgrade(state)
+        try finishHostLegRemoval(state)
         // Last, because it takes longest: no rule may wait for it.
         for taskID in sandboxes.keys.sorted() {
             do { try forgetFlows(of: taskID) } catch {

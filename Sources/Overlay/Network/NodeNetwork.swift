@@ -34,8 +34,8 @@ public actor NodeNetwork {
     var clientAddresses: ClientAddressSetup?
     /// The legs of the proxy's sandbox as this process made them; nil if they have to be compared with the kernel's.
     var proxyLegs: [AttachedSandbox.Attachment]?
-    /// Whether all objects of an earlier version are gone from the host.
-    var isUpgraded = false
+    /// Whether this process has run `finishHostLegRemoval`.
+    var isHostLegRemoved: Bool = false
     var reservations = PortReservations()
     var underlay = Underlay()
     /// The nodes whose routes `underlay` was found from.

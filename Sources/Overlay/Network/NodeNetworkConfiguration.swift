@@ -59,7 +59,7 @@ public struct NodeNetworkConfiguration: Sendable {
     var nodeTag: String { StableHash.text(of: nodeID.utf8, digits: 6) }
     static let gatewayPrefix = "mgw-"
     var gatewayBridge: String { "\(Self.gatewayPrefix)\(nodeTag)" }
-    /// The host's own leg on the ingress network, which earlier versions made.
+    /// The interface that `NodeNetwork.removeHostLeg` removes.
     var ingressLeg: String { Self.ingressPrefix + nodeTag }
     static let ingressPrefix = "min-"
     /// Whether an interface of the host was made by a node's network, this one's or another's.

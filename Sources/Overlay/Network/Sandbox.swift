@@ -249,7 +249,7 @@ struct Sandbox: Sendable {
         let port = NodeNetworkConfiguration.gatewayPort(taskID)
         guard let link = try host.run({ try RouteSession().link(named: port) }) else { return nil }
         if let address = link.alias.flatMap({ IPv4Address($0) }) { return address }
-        // Earlier versions set no alias.
+        // A sandbox from before 0.3.0 has no alias for as long as its container runs.
         return try namespace.run {
             let route = try RouteSession()
             guard let link = try route.link(named: Self.gatewayInterface) else { return nil }

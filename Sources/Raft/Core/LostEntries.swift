@@ -35,6 +35,6 @@ extension RaftCore {
 }
 
 extension Message.AppendResponse {
-    /// What an outdated member answers. Leaders of earlier versions ignore it as a late rejection.
+    /// The response of an outdated member.
     static let outdated = Self(rejected: true, index: 0, hintIndex: .max, hintTerm: 0)
 }

@@ -11,7 +11,7 @@ extension AccessView {
     /// - Throws: `Refusal` for a change that could expose production's data, or turn an existing stack into a staging stack.
     func staging(of sent: StackSettings, after stored: StackSettings?) throws(Refusal) -> StackSettings.Staging? {
         let former = stored?.staging
-        // Earlier clients send the settings back without it.
+        // A request without the mark does not remove it.
         guard var staging = sent.staging ?? former else { return nil }
         staging.hasData = former?.hasData == true || staging.isRefreshing
         if staging != former { try checkOwner(of: staging.production) }

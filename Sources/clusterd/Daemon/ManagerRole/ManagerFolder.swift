@@ -34,7 +34,7 @@ struct ManagerFolder: Sendable {
         }
         let known = try? Files.readText(Self.marker(in: dataDirectory), limit: 4_096).trimmed
         if known == Self.beginning + name { return }
-        // Earlier versions made no marker. What is missing beside a log is said by who reads it.
+        // If there is a log and no marker, Raft reports what is missing.
         let names = (try? Files.list("\(path)/raft")) ?? []
         guard known == name || !names.contains(where: { $0.hasPrefix("segment-") }) else { return }
         throw refusal("the state of this manager is missing (\(Self.vote(in: path)))")
