@@ -106,7 +106,8 @@ struct BridgeLegs: Sendable {
                     try route.perform(RouteSession.replaceDefaultRoute(via: gateway, on: link.index))
                     changes += 1
                 }
-                if let gateway = leg.ipv6Gateway, leg.endpoint.ipv6 != nil {
+                if let gateway = leg.ipv6Gateway, leg.endpoint.ipv6 != nil, try !route.hasForeignDefaultRoute(AF_INET6)
+                {
                     try route.perform(RouteSession.replaceDefaultRoute(over: link.index, to: gateway))
                     changes += 1
                 }

@@ -8,12 +8,12 @@ extension RouteSession {
 
     /// Gives an interface exactly one address. Returns how much had to change.
     ///
-    /// - Parameter gateway: becomes the default route only if the address is new, as in `Segment.ensure`.
+    /// - Parameter gateway: becomes the default route as in `Segment.ensure`.
     func ensure(_ link: Link, has prefix: IPv6Prefix, gateway: IPv6Address? = nil) throws -> Int {
         let present = try ipv6Addresses(of: link.index)
         var requests = present.contains(prefix) ? [] : [Self.addAddress(prefix, to: link.index)]
         requests += present.filter { $0 != prefix }.map { Self.removeAddress($0, from: link.index) }
-        if let gateway, !present.contains(prefix) {
+        if let gateway, !present.contains(prefix), try !hasForeignDefaultRoute(AF_INET6) {
             requests.append(Self.replaceDefaultRoute(over: link.index, to: gateway))
         }
         try perform(requests)

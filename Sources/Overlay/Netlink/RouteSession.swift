@@ -101,6 +101,20 @@ final class RouteSession {
 
     func defaultRoutes() throws -> [Route] { try routes().filter { $0.destination.length == 0 } }
 
+    /// Whether another program, such as a VPN client, has set a default route. Martlet's have a gateway and the protocol `static`.
+    ///
+    /// - Parameter family: `AF_INET` or `AF_INET6`.
+    func hasForeignDefaultRoute(_ family: Int32) throws -> Bool {
+        let dump = Request(RTM_GETROUTE, "list routes") { $0.raw([UInt8(family)] + [UInt8](repeating: 0, count: 11)) }
+        return try session.dump(dump).contains { message in
+            let field = { (offset: Int) in message.payload.number(at: offset, as: UInt8.self) }
+            guard field(0) == UInt8(family), field(1) == 0, field(4) == UInt8(RT_TABLE_MAIN.rawValue) else {
+                return false
+            }
+            return try field(5) != UInt8(RTPROT_STATIC) || message.attributes(after: 12)[RTA_GATEWAY] == nil
+        }
+    }
+
     static func replaceDefaultRoute(via gateway: IPv4Address, on link: Int32) -> Request {
         replaceRoute(Route(destination: IPv4Prefix(address: .any, length: 0), gateway: gateway, link: link))
     }

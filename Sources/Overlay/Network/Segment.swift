@@ -130,8 +130,8 @@ struct Segment: Sendable {
 
     /// Gives an interface exactly one address, its MTU, and sets it up. Returns how much had to change.
     ///
-    /// - Parameter gateway: becomes the default route only if the address is new, because a container may change its routes later. Both are sent
-    ///   in one system call, so a daemon that is killed leaves both or neither.
+    /// - Parameter gateway: becomes the default route only if the address is new and the container has set no default route of its own.
+    ///   Address and route are sent in one system call, so a daemon that is killed leaves both or neither.
     static func ensure(
         _ link: Link, has prefix: IPv4Prefix, and others: [IPv4Prefix] = [], mtu: UInt32, gateway: IPv4Address? = nil,
         _ route: RouteSession
@@ -145,7 +145,8 @@ struct Segment: Sendable {
         }
         requests += addresses.filter { !wanted.contains($0.prefix) }.map(RouteSession.removeAddress)
         if !link.isUp { requests.append(RouteSession.setUp(link.index)) }
-        if let gateway, !addresses.contains(where: { $0.prefix == prefix }) {
+        if let gateway, !addresses.contains(where: { $0.prefix == prefix }), try !route.hasForeignDefaultRoute(AF_INET)
+        {
             requests.append(RouteSession.replaceDefaultRoute(via: gateway, on: link.index))
         }
         try route.perform(requests)

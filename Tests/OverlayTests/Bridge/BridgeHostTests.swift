@@ -76,6 +76,29 @@ struct BridgeHostTests {
         }
     }
 
+    /// The VPN runs in the container or in its neighbour. Without one, the route follows the network that leads out.
+    @Test(arguments: [
+        ("ip route replace default dev lo", "default dev lo"),
+        ("ip route replace default via 172.30.0.9", "default via 172.30.0.9"),
+        ("ip route replace unreachable default", "unreachable default"), ("true", "default via 172.31.0.1"),
+    ])
+    func connectingANetworkReplacesOnlyMartletsDefaultRoute(change: String, expected: String) async throws {
+        try await BridgeBed.with { bed in
+            let (web, _) = try await bed.connect("web", 2)
+            try bed.run("ip link set lo up; \(change)", in: web)
+            let address = { IPv4Prefix(address: IPv4Address(172, 31, 0, $0), length: 24) }
+            try await bed.bridges.add(BridgeNetwork(id: "other", bridge: "br-other", gateway: address(1)))
+            let endpoints = [
+                BridgeEndpoint(
+                    networkID: "net", interface: "eth0", address: IPv4Prefix(address: BridgeBed.address(2), length: 24)),
+                BridgeEndpoint(networkID: "other", interface: "eth1", address: address(2)),
+            ]
+            _ = try await bed.bridges.attach(BridgeSandbox(id: "web", endpoints: endpoints, exit: "other", ports: []))
+            let routes = try bed.run("ip route show default", in: web)
+            #expect(routes.hasPrefix(expected) && routes.trimmed.lines.count == 1, "\(routes)")
+        }
+    }
+
     /// Its transactions would cause the next repair, again and again.
     @Test func aRepairThatFindsNothingToDoMakesNoTransaction() async throws {
         try await BridgeBed.with { bed in
