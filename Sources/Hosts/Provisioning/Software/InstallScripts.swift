@@ -48,6 +48,7 @@ enum InstallScripts {
             if [ "$1" = purge ]; then
                 export DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1
                 logged apt-get purge -y -q martlet
+                rm -rf --one-file-system /var/lib/clusterd
                 rm -f /etc/apt/sources.list.d/martlet.list /usr/share/keyrings/martlet.gpg /usr/share/keyrings/martlet.asc
             elif command -v clusterd >/dev/null; then
                 systemctl stop clusterd
