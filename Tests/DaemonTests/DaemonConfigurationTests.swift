@@ -17,8 +17,8 @@ import Testing
         #expect(configuration.dataPathPort == 4789)
     }
 
-    @Test func leaseReadsAreOnByDefault() throws {
-        #expect(try DaemonConfiguration(arguments: []).readsByLease)
+    @Test func leaseReadsAreOffByDefault() throws {
+        #expect(try !DaemonConfiguration(arguments: []).readsByLease)
         #expect(try DaemonConfiguration(arguments: ["--lease-reads", "on"]).readsByLease)
         #expect(try !DaemonConfiguration(arguments: ["--lease-reads=off"]).readsByLease)
         #expect {

@@ -157,7 +157,7 @@ extension DaemonConfiguration {
         Flag(
             name: "lease-reads", value: "on|off",
             help:
-                "Let the leader serve reads without contacting the other managers while its lease is valid. Use off where clocks run at different speeds, as on VMs that are paused (default on)"
+                "Let the leader serve reads without contacting the other managers while its lease is valid. A manager on a VM that is paused can then return stale data (default off)"
         ) {
             $0.readsByLease = try isOn($1, "lease-reads")
         },

@@ -63,8 +63,8 @@ public struct DaemonConfiguration: Sendable {
     public var servesNames = true
     /// Whether checks of services may run programs on this host and in its containers.
     public var allowsScriptChecks = false
-    /// Whether a manager that leads answers reads by its lease. Where clocks cannot be relied on a majority confirms each.
-    public var readsByLease = true
+    /// Whether a manager that leads serves reads by its lease. Otherwise a majority confirms each, which needs no reliable clocks.
+    public var readsByLease: Bool = false
     public var metricsAddress: SocketAddress?
     /// Where a manager serves the cluster's registry; nil for nowhere.
     public var registryAddress: SocketAddress?
