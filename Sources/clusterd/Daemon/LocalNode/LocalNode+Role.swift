@@ -30,7 +30,13 @@ extension LocalNode {
     func clusterAuthority() async throws -> ClusterAuthority {
         await waitUntilStarted()
         try refuseLocked()
-        guard let membership else {
+        if let manager = await membership?.manager { return await manager.authority() }
+        guard !isStopping else {
+            throw HTTPError(
+                .serviceUnavailable, "clusterd is stopping on this node. Try again in a moment.",
+                reason: ErrorReason.noLeader)
+        }
+        guard membership != nil else {
             throw HTTPError(
                 .serviceUnavailable,
                 isChanging
@@ -38,14 +44,11 @@ extension LocalNode {
                     : "This node is not a swarm manager. Use \"docker swarm init\" or \"docker swarm join\" to connect "
                         + "this node to swarm and try again.", reason: ErrorReason.notAManager)
         }
-        guard let manager = await membership.manager else {
-            throw HTTPError(
-                .serviceUnavailable,
-                "This node is not a swarm manager. Worker nodes can't be used to view or modify cluster state. Please "
-                    + "run this command on a manager node or promote the current node to a manager.",
-                reason: ErrorReason.notAManager)
-        }
-        return await manager.authority()
+        throw HTTPError(
+            .serviceUnavailable,
+            "This node is not a swarm manager. Worker nodes can't be used to view or modify cluster state. Please "
+                + "run this command on a manager node or promote the current node to a manager.",
+            reason: ErrorReason.notAManager)
     }
 
     /// Whether this node is a manager that can answer.

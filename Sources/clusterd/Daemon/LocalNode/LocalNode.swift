@@ -49,6 +49,7 @@ actor LocalNode {
     private var hasStarted = false
     /// Whether the node is starting, joining or leaving.
     var isChanging: Bool { transition != nil || !hasStarted }
+    private(set) var isStopping: Bool = false
     /// The whole API, for calls that other managers forward here.
     private var api: HTTPServer?
     private var dashboard: HTTPServer?
@@ -175,6 +176,7 @@ actor LocalNode {
 
     /// Stops taking part; containers and the resolver go on.
     func stop() async {
+        isStopping = true
         // First, so that the retries of tasks wait for the next daemon.
         await taskSockets.stop()
         let checks = discovery.worker.checks
