@@ -89,6 +89,10 @@ struct ArgumentParser {
         for option in syntax.options where option.isRequired && arguments.values[option.name] == nil {
             throw error("missing required option --\(option.name) \(option.placeholder ?? "")")
         }
+        // Commands read it only when they begin to wait, which is after their change.
+        if syntax.options.contains(where: { $0.name == "timeout" && $0.placeholder == "DURATION" }) {
+            _ = try arguments.nanoseconds("timeout")
+        }
         if !isOpen, count > syntax.positionals.count {
             let surplus = arguments.positionals[syntax.positionals.count]
             var hint = syntax.trailing == nil ? "" : ". Put the command after '--'"

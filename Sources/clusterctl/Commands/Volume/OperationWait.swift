@@ -48,7 +48,7 @@ enum OperationWait {
             progress?.show(open.map(\.progress))
             return open.isEmpty
         } onTransientError: {
-            progress?.show(["no manager responds. The nodes continue the restore"])
+            progress?.show(["no manager responds. The nodes continue the operation"])
         }
         progress?.clear()
         guard !failures.isEmpty else { return }
