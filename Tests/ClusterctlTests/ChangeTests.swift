@@ -18,6 +18,13 @@ import Testing
         #expect(await daemon.run("node", "drain", "host2", "--wait", "--detach").status == 64)
     }
 
+    @Test func aWrongTimeoutIsRefusedBeforeTheChange() async throws {
+        let daemon = try StandInDaemon()
+        let refused = await daemon.run("service", "deploy", "web", "--image", "demo:1", "--timeout", "60")
+        #expect(refused.status == 64 && refused.error.contains("--timeout must be a duration"), "\(refused)")
+        #expect(daemon.state.withLock { $0.services.isEmpty })
+    }
+
     @Test func tasksThatAreLeftOnANodeAreNamed() {
         var tasks = (1...12).map { (number: Int) in
             ClusterTask(
@@ -52,8 +59,11 @@ import Testing
         let same = await daemon.run(["service", "deploy", "web", "--image", "demo:2", "--detach"] + options)
         #expect(same.error.isEmpty, "\(same)")
         let less = await daemon.run("service", "deploy", "web", "--image", "demo:2", "--detach")
-        #expect(less.status == 0 && less.output.contains("web updated"), "scripts go on: \(less)")
+        #expect(less.status == 1 && less.error.contains("web was not changed"), "a script needs --yes: \(less)")
         #expect(less.error.contains("  port *:8080->80/tcp\n  network app\n"), "\(less)")
+        #expect(daemon.state.withLock { $0.services.values.first?.spec.endpointSpec?.ports?.count } == 1)
+        let agreed = await daemon.run("service", "deploy", "web", "--image", "demo:2", "--detach", "--yes")
+        #expect(agreed.status == 0 && agreed.output.contains("web updated"), "\(agreed)")
     }
 
     @Test(arguments: [("y\n", true), ("Yes\n", true), ("n\n", false), ("", false)])

@@ -34,7 +34,7 @@ import Testing
         #expect(tasks.output == "web.1 host1 running\nweb.2 host2 running\n", "\(tasks)")
         let scaled = await daemon.run("service", "scale", "web=3", "--quiet")
         #expect(scaled.output == "web scaled to 3\n" && scaled.status == 0)
-        let again = await daemon.run("service", "deploy", "web", "--image", "demo:2", "--detach")
+        let again = await daemon.run("service", "deploy", "web", "--image", "demo:2", "--detach", "--yes")
         #expect(again.output == "web updated (servicewebaaaaaaaaaaaaaaaa)\n")
         #expect(daemon.state.withLock { $0.services.values.first?.spec.mode } == .replicated(3))
         let back = await daemon.run("service", "rollback", "web", "-d")

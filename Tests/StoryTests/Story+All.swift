@@ -25,6 +25,7 @@ extension Story {
         Story("catalog", seconds: 35, needs: "dig", "busybox", "docker"),
         Story("certificates", seconds: 90, needs: "cc", "openssl"),
         Story("clients", seconds: 45, needs: "docker", "docker-compose"),
+        Story("confirmations", seconds: 20, needs: "git", "haproxy"),
         Story("connections", seconds: 35, needs: "nft"),
         Story("containers", seconds: 10, needs: "docker"),
         Story("csi", seconds: 55, needs: "docker", "python3"),

@@ -13,6 +13,8 @@ struct BuildRecords {
     private let stack: Stack
     /// The fingerprints of the current sources, by the services' names in the files.
     private var current: [String: Result<String, any Error>] = [:]
+    /// The pointers of Git LFS among the sources that have changed.
+    private(set) var pointers: [String] = []
 
     /// Reads the sources. Call it before the builds, so that a file which changes meanwhile counts as changed
     /// afterwards.
@@ -24,10 +26,18 @@ struct BuildRecords {
         for (key, build) in stack.orderedBuilds {
             let result =
                 read.first { $0.build == build }?.result
-                ?? Result { try BuildSources(build).fingerprint(among: records(of: build)) }
+                ?? Result { try readSources(of: build) }
             read.append((build, result))
             current[key] = result
         }
+    }
+
+    /// Returns their fingerprint.
+    private mutating func readSources(of build: StackBuild) throws -> String {
+        let (sources, known) = (try BuildSources(build), records(of: build))
+        let fingerprint = try sources.fingerprint(among: known)
+        if !known.contains(fingerprint) { pointers += sources.pointers }
+        return fingerprint
     }
 
     /// Labels the services that a failed release has not created, if the image that it has built for them is still the newest.

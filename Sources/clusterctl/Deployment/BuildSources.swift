@@ -47,6 +47,15 @@ struct BuildSources {
         }
     }
 
+    /// The names of the files that are pointers of Git LFS.
+    var pointers: [String] {
+        files.filter {
+            LFSPointer.isOne(
+                String(decoding: $0.path.dropLast().map(UInt8.init(bitPattern:)), as: UTF8.self), $0.status)
+        }
+        .map { String(decoding: $0.name, as: UTF8.self) }
+    }
+
     /// - Returns: the one of `known` that stands for the same content, or else a new fingerprint.
     func fingerprint(among known: [String]) throws -> String {
         let metadata = digest { file in

@@ -15,7 +15,7 @@ struct CommitDeployment {
     var keepsChanges = false
     /// See `ReleaseSpec.variableUndo`.
     var variableUndo: VariableUndo?
-    /// The command's arguments, which may have `--yes`.
+    /// The command's options that `Hazards` reads.
     var arguments = Arguments(path: [])
 
     /// Deploys a commit, and begins again if the stack gets another release or other variables during the builds, or if the

@@ -2,33 +2,40 @@ import APIClient
 import Model
 import Platform
 
-/// The effects of a release that need a user's agreement. See `ReleaseSpec.hazards`.
+/// The effects of a change that need a user's agreement. See `ReleaseSpec.hazards`.
 enum Hazards {
     /// Begins their lines in a plan. The dashboard looks for it.
-    static let mark = "!! "
-    static let option = Syntax.Option.flag(
-        "yes", short: "y",
-        "Do not ask if a route's protection gets weaker, a port opens beside one, data gets an older version, or a database gets "
-            + "a second server")
+    static let mark: String = "!! "
+    static let option: Syntax.Option = .flag(
+        "yes", short: "y", "Agree to the changes that a plan marks with !!, such as a weaker protection of a route")
     /// The option of the commands that change one service.
-    static let serviceOption = Syntax.Option.flag("yes", short: "y", "Do not ask if a database gets a second server")
+    static let serviceOption: Syntax.Option = .flag("yes", short: "y", "Do not ask if a database gets a second server")
 
-    /// Asks the person at a terminal. Scripts and pushes go on.
+    /// Asks at a terminal, unless `--yes` is given. The caller has printed the hazards.
+    ///
+    /// - Throws: `Failure` if the user does not agree, or if nobody can be asked.
     static func confirm(_ hazards: [String], _ arguments: Arguments, _ session: Session) async throws {
-        guard !hazards.isEmpty, session.input.isTerminal, session.console.isInteractive else { return }
+        guard let first = hazards.first, !arguments.flag("yes") else { return }
+        guard session.input.isTerminal else {
+            throw Failure("nothing was deployed, because \(first). To agree, \(remedy(for: arguments))")
+        }
         try await arguments.confirm("Continue?", in: session)
     }
 
-    /// Asks the person at a terminal before a database gets a second server. Scripts get the managers' warning.
+    /// Asks before a database gets a second server.
     ///
     /// - Parameter former: nil for a new service.
     static func confirm(_ spec: ServiceSpec, after former: ServiceSpec?, _ arguments: Arguments, _ session: Session)
         async throws
     {
-        guard let hazard = SeparateDatabases.hazard(of: spec, after: former), session.input.isTerminal,
-            session.console.isInteractive, !arguments.flag("yes")
-        else { return }
-        session.console.line(mark + Terminal.harmless(hazard))
-        try await confirm([hazard], arguments, session)
+        guard !arguments.flag("yes"), let hazard = SeparateDatabases.hazard(of: spec, after: former) else { return }
+        if session.input.isTerminal { session.console.line(mark + Terminal.harmless(hazard)) }
+        try await confirm([Terminal.harmless(hazard)], arguments, session)
+    }
+
+    private static func remedy(for arguments: Arguments) -> String {
+        if arguments.flag("hook") { return "push with 'git push -o yes'" }
+        guard arguments.value("reason") == "follow" else { return "add --yes" }
+        return "run 'clusterctl git deploy --yes' for this commit in a clone"
     }
 }

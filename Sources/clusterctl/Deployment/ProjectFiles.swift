@@ -95,6 +95,8 @@ struct ProjectFiles {
     }
 
     var isComplete: Bool { missing.isEmpty }
+    /// The pointers of Git LFS in the new content.
+    var pointers: [String] { missing.values.flatMap { LFSPointer.all(in: $0.path) } }
 
     /// Imports the new content, and writes its digests into the stack.
     func send(for stack: inout Stack, _ session: Session) async throws {

@@ -93,11 +93,17 @@ struct PushHook {
         }
     }
 
-    /// Whether the push has the option `force`, or comes from a shallow clone, which has no history to check.
-    private static var isUnchecked: Bool {
-        let variable = { (name: String) in getenv(name).map { String(cString: $0) } }
-        return variable("GIT_PUSH_OPTION_0") == "force" || variable("MARTLET_SHALLOW") == "1"
+    /// The values of `git push -o`.
+    static var options: [String] {
+        (0..<(variable("GIT_PUSH_OPTION_COUNT").flatMap { UInt($0) } ?? 0)).compactMap {
+            variable("GIT_PUSH_OPTION_\($0)")
+        }
     }
+
+    /// Whether the push has the option `force`, or comes from a shallow clone, which has no history to check.
+    private static var isUnchecked: Bool { options.contains("force") || variable("MARTLET_SHALLOW") == "1" }
+
+    private static func variable(_ name: String) -> String? { getenv(name).map { String(cString: $0) } }
 
     private func removePreview(of branch: String) async throws {
         let name = PreviewName.make(of: stack, branch: branch)

@@ -84,18 +84,20 @@ struct StackDeployment {
     /// - Returns: whether it would change anything.
     @discardableResult
     func plan(in session: Session) async throws -> Bool {
-        let defined = try await withLoginsAndFiles(session).release
+        let (defined, layers) = try await withLoginsAndFiles(session)
+        let records = BuildRecords(of: defined.stack)
         let continuation = try await session.engine.continuation(of: defined)
         var release = continuation.release
         session.console.warn(of: continuation.notes)
-        for hazard in continuation.hazards { session.console.line(Hazards.mark + hazard) }
+        for hazard in continuation.hazards + LFSPointer.hazards(of: records.pointers + layers.pointers) {
+            session.console.line(Hazards.mark + hazard)
+        }
         let state = try await StackState.load(session.engine, of: stack.name)
         let behind = await StackBuilds.leftBehind(release.stack, state, session)
         let changes = try await askingRegistries(continuation, session).changes(
             of: &release, from: state, outdated: behind.keys)
         await warn(of: release.stack, changes, continuation, session)
         var builds = try await StackBuilds.missing(release.stack, state, session)
-        let records = BuildRecords(of: defined.stack)
         if buildsChanged {
             let due = buildsAll ? stack.orderedBuilds.map(\.build) : records.changed
             for build in due where !builds.contains(where: { $0.image == build.image }) { builds.append(build) }
@@ -170,7 +172,9 @@ struct StackDeployment {
         var (defined, layers) = try await withLoginsAndFiles(session)
         // Problems with the cluster are told before anything is built.
         let first = try await session.engine.continuation(of: defined)
-        session.console.warn(of: first.notes + first.hazards)
+        let records = BuildRecords(of: defined.stack)
+        let hazards = first.hazards + LFSPointer.hazards(of: records.pointers + layers.pointers)
+        session.console.warn(of: first.notes + hazards)
         var release = first.release
         let asked = await askingRegistries(first, session)
         var check = try await StackCheck.passed(by: release, session.engine) { state in
@@ -178,10 +182,9 @@ struct StackDeployment {
             await warn(of: release.stack, changes, first, session)
             return changes
         }
-        if !isAgreed { try await Hazards.confirm(first.hazards, arguments, session) }
+        if !isAgreed { try await Hazards.confirm(hazards, arguments, session) }
         guard stack.services.contains(where: { $0.build != nil }) || !layers.isComplete else { return (release, check) }
         var (built, digests) = (Set<String>(), [String: String]())
-        let records = BuildRecords(of: defined.stack)
         if buildsOnWorker {
             let result = try await WorkerBuilds.run(stack, logins: logins, session)
             if let again = try withExposedPorts?(result.exposedPorts).release(prunes: true) {

@@ -22,6 +22,22 @@ import Testing
         return build
     }
 
+    @Test(arguments: ["\n", "\r\n"], ["0", "123456789012"])
+    func pointersOfGitLFSCountOnlyIfTheBuildReadsThem(lineEnd: String, size: String) throws {
+        let folder = try TemporaryDirectory("sources")
+        let pointer = [
+            "version https://git-lfs.github.com/spec/v1", "oid sha256:" + String(repeating: "a", count: 64),
+            "size " + size,
+        ]
+        .map { $0 + lineEnd }.joined()
+        var files = ["src/logo.png", "src/big.log", "design.psd", "extra/font"].reduce(into: [:]) { $0[$1] = pointer }
+        files["src/same-size"] = String(repeating: "x", count: pointer.utf8.count)
+        let sources = try BuildSources(build(in: folder.file("a"), changing: files))
+        #expect(sources.pointers == ["src/logo.png", "extra:font"])
+        #expect(LFSPointer.all(in: folder.file("a/src")).sorted() == ["src/big.log", "src/logo.png"])
+        #expect(LFSPointer.all(in: folder.file("a/design.psd")) == ["design.psd"])
+    }
+
     @Test(arguments: [
         ("src/main", true), ("src/new", true), ("package.json", true), ("Dockerfile", true), ("extra/file", true),
         ("README", false), ("src/debug.log", false), ("src/.git/index", false),

@@ -21,7 +21,7 @@ def new_place(user):
     others = [edits.set_variable, edits.publish_patch] + [edits.rename_service] * (user.ledger in DATABASES)
     user.edit([user.random.choice(edits.NEW_PLACES), *user.random.sample(others, user.random.randrange(3))])
     if user.random.random() < 1 / 2:
-        user.do("clusterctl stack rollback shop {wait}")
+        user.do("clusterctl stack rollback shop --yes {wait}")
 
 
 def new_shared_place(user):

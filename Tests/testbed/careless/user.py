@@ -117,7 +117,7 @@ class User:
 
     def deploy(self, is_harmless=False):
         self.project.write()
-        result = self.do("clusterctl stack deploy shop --prune --resolve-image always {wait}", is_harmless)
+        result = self.do("clusterctl stack deploy shop --prune --yes --resolve-image always {wait}", is_harmless)
         if result:
             self.project.mark_deployed()
         return result

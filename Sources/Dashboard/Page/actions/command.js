@@ -39,10 +39,12 @@ export async function planCommand(stack, command, afterwards) {
   const text = withComposeKeys(output.slice(0, -SUCCESS.length).replace(HAZARD, ''));
   // What needs the user's agreement comes first, because it would be missed at the end of a long plan.
   const requests = [...text.matchAll(/^ {2}! (.*)$/gm)].map(([, line]) => `the service ${line}`);
+  // The dialog applies a plan only after the user has agreed to its hazards.
+  const Options = [...new Set([...(command.Options ?? []), hazards.length > 0 && '--yes'])];
   return {
     hazards,
     view: [warnings(requests), h('div.output', preformatted(text))],
-    apply: () => runCommand(stack, command, afterwards),
+    apply: () => runCommand(stack, { ...command, Options }, afterwards),
   };
 }
 

@@ -26,16 +26,18 @@ struct StackCommand: Decodable {
             start: "backup restore --stack STACK", end: "", options: ["backup", "yes"],
             plan: "backup restore --stack STACK --plan"),
         "stack configure": Form(start: "stack configure --token-file=-", options: ["follow", "branch"]),
-        "stack deploy": Form(start: "stack deploy --bundle=-", options: ["prune"], plan: "stack plan --bundle=-"),
-        "stack edit": Form(start: "stack edit --file=-", plan: "stack edit --file=- --plan"),
+        "stack deploy": Form(
+            start: "stack deploy --bundle=-", options: ["prune", "yes"], plan: "stack plan --bundle=-"),
+        "stack edit": Form(start: "stack edit --file=-", options: ["yes"], plan: "stack edit --file=- --plan"),
         "stack edit service": Form(
-            start: "stack edit", options: ["service", "image", "label", "set", "reset", "unset"],
+            start: "stack edit", options: ["service", "image", "label", "set", "reset", "unset", "yes"],
             plan: "stack edit --plan"),
         "stack env set": Form(
-            start: "stack env --env-file=-", end: "set STACK", options: ["secret", "as-variable", "service", "apply"],
+            start: "stack env --env-file=-", end: "set STACK",
+            options: ["secret", "as-variable", "service", "apply", "yes"],
             plan: "stack env --env-file=- --plan"),
         "stack env unset": Form(
-            start: "stack env --yes", end: "unset STACK", options: ["apply"], takesArguments: true,
+            start: "stack env --yes", end: "unset STACK", options: ["apply", "yes"], takesArguments: true,
             plan: "stack env --plan"),
         "stack restart": Form(start: "stack restart"),
         "stack rm": Form(start: "stack rm", options: ["volumes", "yes"], plan: "stack rm --plan"),

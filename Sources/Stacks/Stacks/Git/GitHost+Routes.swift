@@ -129,7 +129,7 @@ extension GitHost {
         let undo = try await request.body.collect(upTo: 2 * StackSettings.Limits.bytes)
         let options =
             ["--running", "--reason", request.query["reason"] == "env" ? "env" : "rebuild"]
-            + ["no-cache", "pull"].filter { request.query.flag($0) }.map { "--" + $0 }
+            + ["no-cache", "pull", "yes"].filter { request.query.flag($0) }.map { "--" + $0 }
             + (undo.isEmpty ? [] : ["--restore-variables"])
         let commit = try await engine(as: caller).runningCommit(of: stack)?.commit
         // The child says so if no manager has the commit.

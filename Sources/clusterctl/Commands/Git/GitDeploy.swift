@@ -37,8 +37,9 @@ enum GitDeploy: Command {
         deployment.reason = arguments.value("reason") ?? deployment.reason
         (deployment.usesCache, deployment.pulls) = (!arguments.flag("no-cache"), arguments.flag("pull"))
         deployment.keepsChanges = arguments.flag("running")
-        deployment.arguments.values["yes"] = arguments.values["yes"]
+        for name in ["yes", "hook", "reason"] { deployment.arguments.values[name] = arguments.values[name] }
         if arguments.flag("hook") {
+            if PushHook.options.contains("yes") { deployment.arguments.values["yes"] = [""] }
             let updates = try Upload(path: "-").bytes(upTo: 1 << 20)
             return try await PushHook(stack: stack, deployment: deployment).run(
                 String(decoding: updates, as: UTF8.self))

@@ -6,9 +6,9 @@ import RouteLabels
 
 /// Routes, ports and networks that a service loses because a new `deploy` leaves out their options.
 enum LostConnections {
-    /// Says what will be removed. On a terminal it asks first; scripts go on.
+    /// Says what will be removed. It asks at a terminal, and a script needs `--yes`.
     ///
-    /// - Throws: `Failure` where the user does not agree.
+    /// - Throws: `Failure` if the user does not agree, or if nobody can be asked.
     static func confirm(_ service: Service, _ spec: ServiceSpec, _ session: Session) async throws {
         var networks: [String: String] = [:]
         if !service.spec.attachedNetworks.isEmpty, spec.attachedNetworks.isEmpty {
@@ -19,11 +19,10 @@ enum LostConnections {
         let name = service.name ?? service.id
         session.console.warn("This removes from \(name), because the command omits them:")
         for line in lost { session.console.warn("  " + Terminal.harmless(line)) }
-        guard session.input.isTerminal, session.console.isInteractive else { return }
-        guard try await session.agrees(to: "Continue?") else {
+        guard session.input.isTerminal, try await session.agrees(to: "Continue?") else {
             throw Failure(
                 "\(name) was not changed",
-                hint: "Add the options, or use 'clusterctl service update' to change single settings.")
+                hint: "Add the options, or --yes to remove these. 'clusterctl service update' changes single settings.")
         }
     }
 

@@ -15,7 +15,7 @@ enum StagingCreate: Command {
             .value("name", "NAME", "Name of the copy (default STACK-staging)"),
             .repeated("env", short: "e", "NAME=VALUE", "Store a variable of the copy"),
             .value("env-file", "FILE", "Store the variables of a file such as .env.staging"),
-            StagingStack.shareOption,
+            StagingStack.shareOption, Hazards.option,
         ] + StagingStack.options + StackFileArguments.options.filter { $0.name != "env-file" },
         notes: [
             "It deploys the Compose files of this directory, or the commit that a pushed stack runs. compose.staging.yaml is merged over them.",
@@ -49,10 +49,11 @@ enum StagingCreate: Command {
         }
         try await store(name, of: production, given, session)
         try await connect(name, like: production, session)
-        if production.isPushed { return try await StackRebuild.run(name, query: [], session) }
+        if production.isPushed { return try await StackRebuild.run(name, query: given.query(flags: ["yes"]), session) }
         // An image of that name from an earlier stack has no record of its variables.
         deploy.values["build"] = [""]
         deploy.values["stack"] = [name]
+        deploy.values["yes"] = given.values["yes"]
         try await Deploy.run(deploy, in: session)
         try await session.showAddresses(of: name)
     }

@@ -186,7 +186,7 @@ struct StagingRefresh: Command {
         }
         // Only a manager can read a commit with other variables.
         if basis.release.source != nil, !settings.pendingVariables.isEmpty {
-            return try await StackRebuild.run(name, query: [("reason", "env")], session)
+            return try await StackRebuild.run(name, query: [("reason", "env"), ("yes", "1")], session)
         }
         var release = try await release(with: settings.stack)
         release.stack.keepRecords(of: basis.spec.stack.services.map(\.spec))

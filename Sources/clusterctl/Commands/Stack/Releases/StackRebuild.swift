@@ -7,13 +7,13 @@ import Stacks
 enum StackRebuild: Command {
     static let syntax = Syntax(
         path: ["stack", "rebuild"], summary: "Build and deploy the commit of a pushed stack again",
-        positionals: [StackFileArguments.optionalName], options: GitDeploy.freshOptions)
+        positionals: [StackFileArguments.optionalName], options: GitDeploy.freshOptions + [Hazards.option])
 
     static func run(_ given: Arguments, in session: Session) async throws {
         let arguments = try StackFileArguments.naming(given)
         try await run(
             arguments.positionals[0],
-            query: GitDeploy.freshOptions.map(\.name).filter(arguments.flag).map { ($0, "1") }, session)
+            query: arguments.query(flags: syntax.options.map(\.name)), session)
     }
 
     /// Has the manager deploy the commit, and prints its output.
@@ -35,4 +35,9 @@ enum StackRebuild: Command {
             )
         }
     }
+}
+
+extension Arguments {
+    /// The query that passes those of these flags on that are given.
+    func query(flags: [String]) -> [(String, String?)] { flags.filter(flag).map { ($0, "1") } }
 }

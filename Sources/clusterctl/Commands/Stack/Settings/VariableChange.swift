@@ -86,7 +86,8 @@ struct VariableChange {
         }
         if rebuilds {
             // After an edit, the definition in force has the change.
-            try await StackRebuild.run(stack, query: [("reason", "env")], undo: isEdit ? nil : undo, session)
+            try await StackRebuild.run(
+                stack, query: [("reason", "env")] + arguments.query(flags: ["yes"]), undo: isEdit ? nil : undo, session)
         } else if !isEdit {
             session.console.line("Stored. \(try await outlook())")
         }
