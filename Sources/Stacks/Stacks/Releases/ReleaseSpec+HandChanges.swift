@@ -38,7 +38,7 @@ extension ReleaseSpec {
             }
             let own = objects.asDefined(running, by: before, hasPortRanges: !service.portRanges.isEmpty)
             if try !SpecDifference.list(before, own).isEmpty {
-                replace(try own.applying(changesFrom: before, to: service.spec))
+                replace(try own.redefined(from: before, to: service.spec))
             }
             // An edit neither retries nor waits for a failing service that it does not name.
             let isFailing = isEdit && (running.lacksTasks || running.hasFailedUpdate)
@@ -81,9 +81,7 @@ extension ReleaseSpec {
                 var own = objects.asDefined(running, by: before, hasPortRanges: !change.service.portRanges.isEmpty)
                 // `docker stack deploy` reads them from the image.
                 own.taskTemplate.placement?.platforms = before.taskTemplate.placement?.platforms
-                var kept = try own.applying(changesFrom: before, to: after)
-                // The options of a route leave with it.
-                for label in RouteLabels.optionsWithoutRoute(in: kept.labels ?? [:]) { kept.labels?[label] = nil }
+                let kept = try own.redefined(from: before, to: after)
                 return try SpecDifference.list(objects.naming(kept), objects.naming(written))
             }
             // A network that the caller may not read has no name to compare.
@@ -117,6 +115,13 @@ extension ReleaseSpec {
 }
 
 extension ServiceSpec {
+    /// It with the changes between two definitions. The options of a route leave with the route, also those that were set by hand.
+    fileprivate func redefined(from before: ServiceSpec, to after: ServiceSpec) throws -> ServiceSpec {
+        var spec = try applying(changesFrom: before, to: after)
+        for label in RouteLabels.optionsWithoutRoute(in: spec.labels ?? [:]) { spec.labels?[label] = nil }
+        return spec
+    }
+
     /// Whether a step changes a definition. Records that it has only copied from the running service are no change.
     fileprivate func differs(from before: ServiceSpec, besidesRecordsOf running: ServiceSpec?) throws -> Bool {
         var recorded = before
