@@ -107,6 +107,7 @@ extension Story {
         Story("route-options", seconds: 25, needs: "haproxy", "python3", "openssl"),
         Story("route-updates", seconds: 50, needs: "haproxy", "python3"),
         Story("routes", seconds: 35, needs: "haproxy", "python3", "openssl"),
+        Story("safe-defaults", seconds: 30, needs: "restic"),
         Story("scaling", seconds: 35),
         Story("sleep", seconds: 55, needs: "haproxy", "python3"),
         Story("slow-disk", seconds: 10, needs: "fsfreeze", "ss"),

@@ -19,7 +19,7 @@ package struct NewSettings: Sendable {
     }
 
     /// Add each new label and JSON field here. Empty the list after a release.
-    package static let current: NewSettings = NewSettings(names: [])
+    package static let current: NewSettings = NewSettings(names: ["PausesOnFailure"])
 
     /// The `POST` routes that create or change a service, a release or a setting.
     package static let patterns: [String] = [

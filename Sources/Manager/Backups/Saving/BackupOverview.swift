@@ -175,7 +175,7 @@ package struct BackupOverview {
     }
 
     /// See `BackupListing.unsavedPlaces`.
-    var unsavedPlaces: Int? {
+    package var unsavedPlaces: Int? {
         guard snapshot.backupConfiguration == nil,
             snapshot.all(Cluster.self).first?.spec.labels?[Label.backupReminder.name] != "false"
         else { return nil }

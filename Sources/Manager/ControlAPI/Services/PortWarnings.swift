@@ -4,11 +4,6 @@ import Store
 
 /// Warns when a change publishes a database on public addresses, or a port on an address that no node has.
 enum PortWarnings {
-    private static let databases: [UInt32: String] = [
-        1433: "SQL Server", 2379: "etcd", 3306: "MySQL or MariaDB", 5432: "PostgreSQL", 5984: "CouchDB", 6379: "Redis",
-        9042: "Cassandra", 9200: "Elasticsearch", 11211: "Memcached", 27017: "MongoDB",
-    ]
-
     /// What the service has published before gets no warning again.
     static func warnings(for service: Service, after former: Service?, _ snapshot: Snapshot) -> [String] {
         let name = service.name ?? ""
@@ -23,7 +18,7 @@ enum PortWarnings {
             }
         }
         return ports.sorted().map { port in
-            "\(name) publishes port \(port), that of \(databases[port] ?? ""), on the public addresses of the nodes. "
+            "\(name) publishes port \(port), that of \(DatabasePorts.programs[port] ?? ""), on the public addresses of the nodes. "
                 + "Services on its networks need no published port. Remove it, or publish it on a private address"
         } + unknown.sorted().map { "\(name) publishes a port on \($0) only, where no node has an address" }
     }
@@ -33,7 +28,7 @@ enum PortWarnings {
         let open = (spec.endpointSpec?.ports ?? []).filter { port in
             addresses[port]?.contains { $0.first.isPublic || $0.broadcast.isPublic } ?? true
         }
-        return Set(open.map(\.targetPort)).intersection(databases.keys)
+        return Set(open.map(\.targetPort)).intersection(DatabasePorts.programs.keys)
     }
 
     private static func ranges(of spec: ServiceSpec) -> Set<IPv4Prefix> {

@@ -18,9 +18,11 @@ extension Alert {
         case jobFailed = "job-failed"
         case imageUnchecked = "image-unchecked"
         case portTaken = "port-taken"
+        case portOpen = "port-open"
         case releaseFailed = "release-failed"
         case repositoryProblem = "repository-problem"
         case backupFailed = "backup-failed"
+        case backupMissing = "backup-missing"
         case drillFailed = "drill-failed"
         case copyTooOld = "copy-too-old"
         case volumeProblem = "volume-problem"
@@ -50,10 +52,12 @@ extension Alert.Kind {
     var limitScope: AlertLimit.Scope? {
         switch self {
         case .nodeDown, .diskFull, .nodeProblem, .pathBroken, .memoryFull, .cpuFull: .settingsAndNodes
-        case .serviceDegraded, .serviceRestarting, .outOfMemory, .updateFailed, .jobFailed, .portTaken, .routeDown,
+        case .serviceDegraded, .serviceRestarting, .outOfMemory, .updateFailed, .jobFailed, .portTaken, .portOpen,
+            .routeDown,
             .routeErrors, .logMatch, .imageUnchecked, .serviceProblem:
             .settingsAndServices
-        case .quorumAtRisk, .releaseFailed, .repositoryProblem, .backupFailed, .drillFailed, .copyTooOld,
+        case .quorumAtRisk, .releaseFailed, .repositoryProblem, .backupFailed, .backupMissing, .drillFailed,
+            .copyTooOld,
             .volumeProblem, .certificateNotRenewed, .routeProblem, .receiverFailing:
             .settings
         case .newerImages, .test: nil

@@ -10,7 +10,7 @@ import Stacks
 import Store
 
 /// Saves the data of a stack before a release changes an image or runs a one-time service: snapshots, and a backup if the stack asks
-/// for one. See `BackupOrder`.
+/// for one, or before a one-time service while backups are on. See `BackupOrder`.
 ///
 /// A new leader takes the snapshots again, and waits for the same backup.
 struct ReleaseSaver {
@@ -27,9 +27,18 @@ struct ReleaseSaver {
     let report: @Sendable (ReleaseProgress.Line) -> Void
 
     private var places: StackPlaces { StackPlaces(of: release.stack, BackupSelection(api.snapshot)) }
-    private var isRequired: Bool { spec.stack.savesData == true || spec.automatic != nil }
+    /// Whether the release waits for a backup, and fails without it.
+    private var isRequired: Bool {
+        guard spec.automatic == nil else { return true }
+        if let savesData = spec.stack.savesData { return savesData }
+        let snapshot = api.snapshot
+        guard snapshot.backupConfiguration?.settings.isEnabled == true,
+            let previous = snapshot.releases(of: release.stack).last(where: { $0.number < release.number })
+        else { return false }
+        return snapshot.oneTimeServices(of: release.stack).runsAny(in: spec, after: previous)
+    }
 
-    /// - Throws: `Failure` if the stack has `save_data` or the release is automatic, and a backup or a snapshot fails.
+    /// - Throws: `Failure` if `isRequired`, and a backup or a snapshot fails.
     func run() async throws {
         let begin = release.data?.backupID.flatMap { api.snapshot.get(ClusterBackup.self, $0) }?.createdAt ?? api.now()
         let order = BackupOrder(api.snapshot)
@@ -60,7 +69,7 @@ struct ReleaseSaver {
     private func failure(_ cause: String) -> Failure {
         Failure(
             "nothing was changed, because the data could not be saved first: \(cause)",
-            hint: spec.automatic == nil ? "Correct that and deploy again, or remove x-martlet.save_data." : nil)
+            hint: spec.automatic == nil ? "Correct that and deploy again, or set x-martlet.save_data to false." : nil)
     }
 
     // MARK: The backup

@@ -106,7 +106,9 @@ struct ReleaseLoop: Sendable {
             }
         }
         var watch = ConvergenceWatch(engine, clock: clock, timeout: spec.timeout)
-        (watch.stack, watch.endsAtFailure) = (release.stack, spec.stack.rollsBack)
+        watch.stack = release.stack
+        watch.endsAtFailure =
+            spec.stack.rollsBack || spec.rollsBackByDefault && api.snapshot.releases(of: release.stack).inForce != nil
         // A service that had rolled itself back is already as a rollback wants it.
         watch.isRollback = release.origin != release.number
         watch.release = release.number

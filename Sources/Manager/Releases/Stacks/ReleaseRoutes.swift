@@ -118,7 +118,17 @@ struct ReleaseRoutes: Sendable {
         -> StackRelease
     {
         if let number = request.query["to"] { return try find(number) }
-        guard let target = try releases()[keyPath: usual] else {
+        let releases = try releases()
+        // A script that rolls back after a failed deployment must not undo the working release too.
+        if usual == \.rollbackTarget, let newest = releases.last, newest.state == .done,
+            let failed = releases.first(where: { $0.state == .failed && $0.successor == newest.number })
+        {
+            throw Refusal(
+                .invalid,
+                "\(stack) has already returned to release \(newest.origin), because release \(failed.number) failed. "
+                    + "Use --to to choose another release")
+        }
+        guard let target = releases[keyPath: usual] else {
             throw Refusal(.notFound, "the stack \(stack) has no earlier release that worked")
         }
         return target

@@ -13,7 +13,8 @@ extension Snapshot {
     func automaticRollback(of release: StackRelease, _ failed: ReleaseSpec) -> (spec: ReleaseSpec, origin: Int)? {
         let earlier = releases(of: release.stack).filter { $0.number < release.number }
         // An edit is taken back even if no release has worked yet.
-        guard failed.stack.rollsBack, let target = failed.keepsChanges == true ? earlier.basis : earlier.inForce,
+        guard failed.stack.rollsBack || failed.rollsBackByDefault,
+            let target = failed.keepsChanges == true ? earlier.basis : earlier.inForce,
             var spec = try? rollback(to: target, after: failed)
         else { return nil }
         if failed.keepsChanges == true { spec.incomplete = earlier.unfinished.first?.number }

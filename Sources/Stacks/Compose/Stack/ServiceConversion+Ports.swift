@@ -4,7 +4,7 @@ import Platform
 /// Published ports.
 extension ServiceConversion {
     /// A cluster publishes a port on all addresses of its nodes, or a fixed port on single IPv4 addresses. Any other port that is meant for
-    /// one address is not published.
+    /// one address is not published. The port of a database is meant for 127.0.0.1 unless the file names an address.
     ///
     /// - Parameter replicas: the number of tasks that may need a port each.
     mutating func ports(replicas: UInt64) throws(ComposeError) -> [PortConfig]? {
@@ -43,6 +43,9 @@ extension ServiceConversion {
         var port = PortConfig(
             name: taker.text("name"), transport: transport ?? .tcp, targetPort: target.numbers.lowerBound,
             publishMode: mode ?? .ingress)
+        if isEverywhere, !address.isEmpty {
+            openPorts.formUnion(DatabasePorts.programs.keys.filter(target.numbers.contains))
+        }
         if let published, target.count == 1, published.count > 1 {
             if mode == .host, replicas > 1 {
                 note(
@@ -62,6 +65,11 @@ extension ServiceConversion {
             port.targetPort = number
             port.publishedPort = published.map { $0.numbers.lowerBound + UInt32(offset) }
             if let host { portAddresses.append((port, host)) }
+            if address.isEmpty, DatabasePorts.programs[number] != nil {
+                restrictedPorts.append(port)
+                guard port.publishedPort ?? 0 > 0 else { continue }
+                portAddresses.append((port, .loopback))
+            }
             ports.append(port)
         }
         return ports

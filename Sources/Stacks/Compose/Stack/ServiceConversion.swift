@@ -14,6 +14,10 @@ struct ServiceConversion {
     private(set) var networks: [String] = []
     /// Published ports that are open on single addresses.
     var portAddresses: [(port: PortConfig, address: IPv4Address)] = []
+    /// See `StackService.restrictedPorts`.
+    var restrictedPorts: [PortConfig] = []
+    /// See `Label.openPorts`.
+    var openPorts: Set<UInt32> = []
     /// Container ports that get one of several published ports.
     var portRanges: [StackPortRange] = []
     /// GPUs and other devices by the Container Device Interface, from wherever the file names them.
@@ -60,7 +64,11 @@ struct ServiceConversion {
         spec.endpointSpec?.ports = ports
         entryPoints(of: &spec)
         for (port, address) in portAddresses { PortAddresses.add(port, on: address, to: &spec.labels) }
+        if !openPorts.isEmpty {
+            spec.labels?[Label.openPorts.name] = openPorts.sorted().map(String.init).joined(separator: ",")
+        }
         var service = StackService(key: key, place: settings.place, spec: spec)
+        service.restrictedPorts = restrictedPorts
         try addDependencies(to: &service)
         let steps = settings.take("pre_start")
         reportRest()

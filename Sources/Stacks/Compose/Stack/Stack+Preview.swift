@@ -92,7 +92,8 @@ extension Stack {
         }
         if hasData { closeWaysOut() }
         Self.groupByVolumes(&services)
-        savesData = nil
+        for index in services.indices { services[index].restrictedPorts = [] }
+        savesData = false
         ignoresUnsupported = true
     }
 

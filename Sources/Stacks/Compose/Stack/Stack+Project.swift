@@ -15,7 +15,8 @@ extension Stack {
         if settings["models"] != nil {
             notices.append(Notice("not supported", key: "models", at: settings["models"]?.place))
         }
-        rollsBack = try Self.rollsBack(settings["x-martlet"]?["failure_action"])
+        let action = try Self.failureAction(settings["x-martlet"]?["failure_action"])
+        (rollsBack, pauses) = (action == "rollback", action == "pause" ? true : nil)
         var own = SettingTaker(settings["x-martlet"], "x-martlet", at: settings.place)
         savesData = try own.flag("save_data")
         updatedPaths = own.texts("update_files")
@@ -74,13 +75,13 @@ extension Stack {
         Self.waitForCompletion(&services)
     }
 
-    private static func rollsBack(_ action: Setting?) throws(ComposeError) -> Bool {
-        guard let action, let text = action.text else { return false }
+    private static func failureAction(_ action: Setting?) throws(ComposeError) -> String? {
+        guard let action, let text = action.text else { return nil }
         guard ["pause", "rollback"].contains(text) else {
             throw ComposeError(
                 "x-martlet.failure_action must be pause or rollback, not '\(text.prefix(100))'", at: action.place)
         }
-        return text == "rollback"
+        return text
     }
 
     /// Services reach each other by their names in the file, so these must not clash.

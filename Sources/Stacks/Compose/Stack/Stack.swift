@@ -40,7 +40,10 @@ public struct Stack: Codable, Sendable {
     public var updatedPaths: [String] = []
     /// Whether a release that fails is rolled back as a whole.
     public var rollsBack = false
-    /// True if a release that changes an image or runs a one-time service first backs up the data that has no snapshots.
+    /// True if the files have `failure_action: pause`. See `ReleaseSpec.rollsBackByDefault`.
+    public var pauses: Bool?
+    /// True if a release that changes an image or runs a one-time service first backs up the data that has no snapshots. Nil does
+    /// so only before a one-time service, and only if backups are on.
     public var savesData: Bool?
     /// `x-martlet.timeout`: the limit of each wait of a release, in nanoseconds. The release stores it.
     public var timeoutNanoseconds: Int64?
@@ -68,6 +71,7 @@ public struct Stack: Codable, Sendable {
         case files = "Files"
         case services = "Services"
         case rollsBack = "RollsBack"
+        case pauses = "PausesOnFailure"
         case savesData = "SavesData"
         case places = "Places"
     }
@@ -146,6 +150,8 @@ public struct StackService: Codable, Sendable {
     public var pullsAlways = false
     /// Published ports that are still to be chosen. They are not in `spec`.
     public var portRanges: [StackPortRange] = []
+    /// The ports of databases that the files publish without an address. `spec` has them only on 127.0.0.1, or not at all.
+    var restrictedPorts: [PortConfig] = []
     /// Its place among the services of the files, from 0.
     var position = 0
     /// Of the settings that managers may refuse.

@@ -6,7 +6,7 @@ package import Model
 /// A release with what it keeps of the running stack, and what its user must know of that.
 package struct Continuation {
     package var release: ReleaseSpec
-    /// Warnings that come before all else: that the stack is half deployed.
+    /// Warnings that come before all else: that the stack is half deployed, and where its databases are published.
     package var notes: [String] = []
     /// See `ReleaseSpec.hazards`.
     package var hazards: [String] = []
@@ -53,6 +53,7 @@ extension EngineClient {
             state.tasks = try await taskHistory(of: present.filter { doubtful.contains($0.name ?? "") })
             result.notes = [basis.releases.halfDeployedNote].compactMap(\.self)
         }
+        result.notes += result.release.stack.keepOpenDatabasePorts(of: present)
         try result.release.continuing(basis, in: state)
         if let basis, given.keepsChanges != true {
             result.setBack = try result.release.changesSetBack(since: basis, in: state)

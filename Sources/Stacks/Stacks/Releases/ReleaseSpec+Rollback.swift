@@ -3,6 +3,13 @@ import Compose
 package import Model
 
 extension ReleaseSpec {
+    /// The `reason` of a deployment from files.
+    static let deployReason: String = "deploy"
+
+    /// Whether a failure returns the stack to its last working release, although `Stack.rollsBack` does not ask for that. The
+    /// failure of an optional service is then no failure.
+    package var rollsBackByDefault: Bool { reason == Self.deployReason && stack.pauses != true }
+
     /// The release that returns a stack to this one.
     ///
     /// - Parameters:

@@ -85,7 +85,7 @@ package struct ReleaseSpec: Codable, Sendable {
     /// Nanoseconds for each wait; nil for the default.
     package var timeoutNanoseconds: Int64?
     /// The action that makes the release.
-    package var reason = "deploy"
+    package var reason: String = Self.deployReason
     package var source: StackRelease.Source?
     /// See `StackRelease.checkout`.
     package var checkout: String?

@@ -34,6 +34,9 @@ extension Label {
     package static let dependsOn: Label = .init(
         "martlet.stack.depends-on", .parsed, [], .only([.preview, .command]),
         "its direct and indirect `depends_on`, as in the file and separated by commas")
+    package static let openPorts: Label = .init(
+        "martlet.stack.open-ports", .parsed, [], .dropped,
+        "the container ports of databases that the file publishes on `0.0.0.0`, separated by commas")
     package static let connections: Label = .init(
         "martlet.stack.connections", .parsed, [], .only([.preview, .command]),
         "its variables from `app connect`, as `PROVIDER:VARIABLE` and separated by commas")
@@ -56,7 +59,7 @@ extension Label {
         "on containers: it changes with `pre_start`, so that the steps run again")
 
     package static let backupReminder: Label = .init(
-        "martlet.backup.reminder", on: .cluster, "`false` hides the reminder about data without backups")
+        "martlet.backup.reminder", on: .cluster, "`false` turns off the alert about data without backups")
     package static let site: Label = .init("martlet.site", on: .node, "divides one network into several sites")
     package static let ssh: Label = .init(
         "martlet.ssh", on: .node, "`USER@HOST[:PORT]`, set by `cluster create` and `node add`")

@@ -28,7 +28,8 @@ extension Label {
         ],
         "Records": [
             stack, stackImage, compose, stackNotes, stackOptions, built, stagingBuild, sources, platform, replicas,
-            updatedImage, containerName, linked, dependsOn, connections, volumeGroup, volumeConstraints, copyOf,
+            updatedImage, containerName, linked, dependsOn, openPorts, connections, volumeGroup, volumeConstraints,
+            copyOf,
             previewHosts, planned, preStart,
         ],
         "Other objects": [

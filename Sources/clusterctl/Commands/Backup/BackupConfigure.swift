@@ -31,7 +31,7 @@ enum BackupConfigure: Command {
             ),
             .value(
                 "reminder", "on|off",
-                "Whether 'status' warns about data without backups until they are set up (default on)"),
+                "Whether data without backups raises an alert until they are set up (default on)"),
             .flag("enable", "Turn backups on again, as after a restore of the cluster"),
             .flag(
                 "take-over", "Turn backups on although another cluster uses the target. That cluster stops its backups"),

@@ -97,7 +97,7 @@ enum Status: Command {
         if let count = backups?.unsavedPlaces {
             rows.append([
                 "backups",
-                "none, so a disk failure loses the data in \(count.of("location")). \(BackupConfigure.reminder)",
+                "none, so a disk failure loses the data in \(count.of("location"))",
             ])
         } else if let backups, backups.settings != nil {
             let last = backups.backups.last { $0.phase == .done && $0.failures.isEmpty && $0.only == nil }.map {

@@ -10,6 +10,16 @@ import Testing
 @testable import Planning
 
 struct ClusterSurveyTests {
+    @Test func dataWithoutBackupsIsAnAlertUntilTheReminderIsOff() throws {
+        var cluster = try WatchedWorld(wantsBackups: true)
+        try cluster.world.deploy("web", volumes: [])
+        #expect(cluster.list().isEmpty)
+        try cluster.world.deploy("db", volumes: ["data"])
+        #expect(cluster.list() == ["warning backup-missing cluster"])
+        try cluster.turnOffReminder()
+        #expect(cluster.list().isEmpty)
+    }
+
     @Test func secondDatabaseServerIsAnAlertUntilALabelSaysThatTheyReplicate() throws {
         var cluster = try WatchedWorld()
         try cluster.world.add("db", replicas: 2) { $0.taskTemplate.containerSpec?.image = "postgres:17" }

@@ -14,6 +14,7 @@ struct RebootHoldsTests {
     private func rebootingCluster(byCommand: Bool = false, afterDrain: Bool = false) throws -> WatchedWorld {
         var cluster = try WatchedWorld()
         cluster.world = try World.withDatabase(labels: [StackLabel.name: "shop"])
+        try cluster.turnOffReminder()
         try cluster.world.deploy("pinned", volumes: [], on: "node.hostname==node2")
         if afterDrain { try cluster.world.set("node2", .drain) }
         try cluster.run(seconds: 70)

@@ -18,7 +18,16 @@ struct WatchedWorld {
     private var survey = ClusterSurvey()
     private var tracker = AlertTracker()
 
-    init(seed: UInt64 = 1, nodes: Int = 3) throws { world = try World(seed: seed, nodes: nodes) }
+    /// - Parameter wantsBackups: false turns off the alert `backup-missing`, which any volume would raise.
+    init(seed: UInt64 = 1, nodes: Int = 3, wantsBackups: Bool = false) throws {
+        world = try World(seed: seed, nodes: nodes)
+        if !wantsBackups { try turnOffReminder() }
+    }
+
+    mutating func turnOffReminder() throws {
+        let id = world.snapshot.all(Cluster.self)[0].id
+        try world.change(Cluster.self, id) { $0.spec.labels = [Label.backupReminder.name: "false"] }
+    }
 
     mutating func findings() -> [Finding] {
         let found = survey.findings(in: world.snapshot, .init(members: members, usage: usage.figures), at: world.now)

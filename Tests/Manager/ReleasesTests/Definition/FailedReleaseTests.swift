@@ -362,7 +362,9 @@ private struct Shop {
 
     @discardableResult
     func deploy(_ services: some Collection<String>) async throws -> Continuation {
-        let lines = ["x-martlet: {timeout: 100ms}", "volumes: {uploads: {}}", "services:"] + services.map { "  " + $0 }
+        let lines =
+            ["x-martlet: {timeout: 100ms, failure_action: pause}", "volumes: {uploads: {}}", "services:"]
+            + services.map { "  " + $0 }
         let settings = try await engine.settings(of: "shop")
         let text = ComposeText(
             compose: lines.joined(separator: "\n"), variables: settings.stack.variables.mapValues(\.value),

@@ -92,7 +92,9 @@ import Testing
         try await run { users in
             let granted = { users.snapshot.get(StackSettings.self, "shop")?.grantedNetworks?.count }
             // Without a planner, a service with a replica never runs.
-            let failing = { (text: String) in text.replacing("replicas: 0", with: "replicas: 1") }
+            let failing = { (text: String) in
+                text.replacing("replicas: 0", with: "replicas: 1") + "\nx-martlet: {failure_action: pause}"
+            }
             try await users.site.deploy(StackUsers.compose("shop"))
             try await users.site.deploy(failing(attached()))
             #expect(granted() == nil)

@@ -13,6 +13,8 @@ import Testing
 @Suite struct ReleaseProtectionTests {
     private static let label = "martlet.route.allow"
 
+    private static let pause = "\nx-martlet: {failure_action: pause}"
+
     private func files(allow: String?, more: String = "") -> String {
         StackUsers.compose("shop", labels: allow.map { "\(Self.label): \($0)" } ?? "", more: more)
     }
@@ -126,7 +128,7 @@ import Testing
         let site = try await ReleaseCluster()
         try await site.deploy(files(allow: "192.0.2.0/24"))
         // Without a planner, a service with a replica never runs.
-        try await site.deploy(files(allow: allow, more: "worker: {image: 'app:1'}"))
+        try await site.deploy(files(allow: allow, more: "worker: {image: 'app:1'}") + Self.pause)
         #expect(site.states == ["1 done", "2 failed"])
         #expect(site.services["shop_web"]?.spec.labels?[Self.label] == "192.0.2.0/24")
         #expect(site.releases[1].failure?.contains("shop_web have the protections of release 1 again") == true)
@@ -149,7 +151,8 @@ import Testing
         let labels = "\(Self.label): 192.0.2.0/24"
         try await site.deploy(StackUsers.compose("shop", labels: labels))
         let ports = "ports: ['10.0.0.5:8080:80', '2222:22']"
-        try await site.deploy(StackUsers.compose("shop", labels: labels, web: ports, more: "worker: {image: 'app:1'}"))
+        try await site.deploy(
+            StackUsers.compose("shop", labels: labels, web: ports, more: "worker: {image: 'app:1'}") + Self.pause)
         #expect(site.states == ["1 done", "2 failed"])
         let spec = try #require(site.services["shop_web"]?.spec)
         #expect(spec.endpointSpec?.ports?.map(\.publishedPort) == [2222])

@@ -43,7 +43,7 @@ struct HistorySource: Equatable, CustomStringConvertible {
     var routed = "web"
     /// The protection of the route; nil for none.
     var audience: Audience?
-    /// Whether it has `failure_action: rollback`.
+    /// Whether it lacks `failure_action: pause`. Sources with uploads then ask for the rollback, and the others get it by default.
     var rollsBack = false
     var breaksBuild = false
 
@@ -77,6 +77,7 @@ struct HistorySource: Equatable, CustomStringConvertible {
             ].compactMap(\.self).joined(separator: ", ")
             return "{update_config: {monitor: 1s}, labels: {\(labels)}}"
         }
+        // The histories have backups of the state, but no loop that backs up volumes.
         return """
             services:
               migrate:
@@ -92,7 +93,7 @@ struct HistorySource: Equatable, CustomStringConvertible {
                 deploy: \(deploy("web"))
               \(worker.map { "worker: {image: 'app:\($0)', restart: always, deploy: \(deploy("worker"))}" } ?? "")
             volumes: {data: {}, uploads: {}}
-            \(rollsBack ? "x-martlet: {failure_action: rollback}" : "")
+            x-martlet: {save_data: false, \(!rollsBack ? "failure_action: pause" : hasUploads ? "failure_action: rollback" : "")}
             """
     }
 }

@@ -65,7 +65,7 @@ struct StepChooser {
         if chance(30) { source.hasUploads.toggle() }
         if source.worker == nil || chance(40) { source.routed = source.worker != nil && chance(60) ? "worker" : "web" }
         if chance(40) { source.audience = pick([.office, .office, .partners, .everybody, nil]) }
-        source.rollsBack = chance(20)
+        source.rollsBack = chance(40)
         return source
     }
 

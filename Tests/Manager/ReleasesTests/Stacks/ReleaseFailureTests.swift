@@ -10,8 +10,9 @@ import Testing
 
 @Suite(.timeLimit(.minutes(15))) struct ReleaseFailureTests {
     /// No planner runs, so only a service with replicas fails.
-    private func file(_ version: Int, _ more: String = "") -> String {
+    private func file(_ version: Int, _ more: String = "", onFailure: String = "pause") -> String {
         """
+        x-martlet: {failure_action: \(onFailure)}
         services:
           api: {image: "web:1", environment: [V=\(version)], deploy: {replicas: 0}}
           web: {image: "web:1", environment: [V=\(version)], deploy: {replicas: 0}\(version > 1 ? ", depends_on: {db: {condition: service_healthy}}" : "")}
@@ -102,7 +103,7 @@ import Testing
         let db = "  db: {image: 'web:1'}\n"
         try await cluster.deploy(file(2, db))
         try await addTask(of: "shop_db", in: cluster, firstStart: state)
-        try await cluster.deploy(file(3, db + "x-martlet: {failure_action: rollback}"))
+        try await cluster.deploy(file(3, db, onFailure: "rollback"))
         #expect(cluster.states == ["1 done", "2 failed", "3 failed", "4 done"])
         #expect((cluster.services["shop_db"] != nil) == (state == .running))
         let failure = try #require(cluster.releases[2].failure)

@@ -100,19 +100,27 @@ import Testing
         #expect(cluster.states == ["1 done", "2 done", "3 done"] && cluster.releases.rollbackTarget?.number == 1)
     }
 
-    @Test(arguments: [true, false]) func aFailedReleaseIsRolledBackOnlyIfTheFileAsks(asks: Bool) async throws {
+    @Test(arguments: ["", "failure_action: rollback", "failure_action: pause"])
+    func aFailedReleaseIsRolledBackUnlessTheFilePauses(setting: String) async throws {
+        let rollsBack = setting != "failure_action: pause"
         let cluster = try await ReleaseCluster()
         try await cluster.deploy(file(1))
         try await cluster.deploy(
-            file(2, ["a", "b", "broken"], more: asks ? "x-martlet: {failure_action: rollback}" : ""))
-        #expect(cluster.states == ["1 done", "2 failed"] + (asks ? ["3 done"] : []))
+            file(2, ["a", "b", "broken"], more: "x-martlet: {\(setting)}"))
+        #expect(cluster.states == ["1 done", "2 failed"] + (rollsBack ? ["3 done"] : []))
         #expect(cluster.releases[1].failure?.hasPrefix("broken is not running after") == true)
-        #expect(cluster.versions == (asks ? ["a": "V=1", "b": "V=1"] : ["a": "V=2", "b": "V=2", "broken": "V=2"]))
+        #expect(
+            cluster.versions == (rollsBack ? ["a": "V=1", "b": "V=1"] : ["a": "V=2", "b": "V=2", "broken": "V=2"]))
+        let again = await refusal { try await cluster.engine().call(.post, ["cluster", "stacks", "shop", "rollback"]) }
+        #expect(again.contains(rollsBack ? "has already returned to release 1" : "accepted"), "\(again)")
     }
 
     @Test func tenReleasesAndTheLastWorkingOneKeepTheirSecrets() async throws {
         let cluster = try await ReleaseCluster()
-        for version in 1...12 { try await cluster.deploy(file(version, version == 1 ? ["a"] : ["broken"])) }
+        for version in 1...12 {
+            try await cluster.deploy(
+                file(version, version == 1 ? ["a"] : ["broken"], more: "x-martlet: {failure_action: pause}"))
+        }
         #expect(cluster.releases.map(\.number) == [1] + Array(3...12))
         try await cluster.deploy(file(13))
         let snapshot = cluster.cluster.snapshot
@@ -144,7 +152,7 @@ import Testing
         #expect(try await cluster.engine(as: "blue").releases(of: "shop").isEmpty)
         let reaching = file(2).replacing("secrets: [key]", with: "volumes: ['/etc:/host']")
         #expect(await refusal { try await cluster.send(reaching, as: "red") }.contains("lacks admin"))
-        try await cluster.send(file(2), as: "red")
+        try await cluster.send(file(2, more: "x-martlet: {failure_action: pause}"), as: "red")
         try await cluster.cluster.write { $0.delete(AccessToken.self, "red") }
         try await cluster.lead()
         #expect(cluster.states == ["1 done", "2 failed"] && cluster.versions == ["a": "V=1", "b": "V=1"])

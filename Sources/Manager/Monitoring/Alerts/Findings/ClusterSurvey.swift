@@ -28,7 +28,8 @@ struct ClusterSurvey {
     /// The tables that the reused findings are made from.
     static let tables: [any ClusterObject.Type] = [
         Node.self, Service.self, ClusterTask.self, StackRelease.self, StackSettings.self, ClusterVolume.self,
-        VolumeCopies.self, AlertSettings.self, AccessToken.self, NewerImages.self,
+        VolumeCopies.self, AlertSettings.self, AccessToken.self, NewerImages.self, Cluster.self,
+        BackupConfiguration.self,
     ]
 
     private var stamps: [UInt64] = []
@@ -80,6 +81,7 @@ struct ClusterSurvey {
         for service in snapshot.all(Service.self) where service.spec.drillID == nil {
             stored += ServiceFindings(service: service, snapshot: snapshot, nodesWithTakenPorts: nodes).all(&time)
         }
+        stored += VolumeFindings.withoutBackups(in: snapshot, at: now).compactMap(AlertLimits(snapshot).applied)
         StackFindings.add(in: snapshot, to: &stored, &time)
         reboots.update(stored, in: snapshot, &time)
     }

@@ -35,7 +35,9 @@ struct ServiceFindings {
         if service.isPaused { Self.cover(&memory, by: &update) }
         // It has the commands that help, so an update that it has paused does not cover it.
         if let start = firstStart(health, &time) { tasks = start }
-        return [tasks, leader(health), memory, update, run ?? skippedRuns, ports, image, separateDatabases].compactMap(
+        return [
+            tasks, leader(health), memory, update, run ?? skippedRuns, ports, openDatabase, image, separateDatabases,
+        ].compactMap(
             \.self)
     }
 
@@ -197,6 +199,18 @@ struct ServiceFindings {
             .volumeProblem, .warning,
             "\(name) runs \(count) database servers under one name. They do not share data, and clients reach any of them. "
                 + "Keep one replica, or set the label \(Label.replicatedData)=true if the servers replicate")
+    }
+
+    /// A deployment keeps such a port only if it was open before.
+    private var openDatabase: Finding? {
+        guard let port = DatabasePorts.openWithoutAddress(in: service.spec).first?.targetPort,
+            service.spec.hasStackNotes
+        else { return nil }
+        return finding(
+            .portOpen, .warning,
+            "\(name) publishes port \(port), that of \(DatabasePorts.programs[port] ?? ""), on all addresses and past the "
+                + "hosts' firewalls. Give the port an address in the Compose file: 127.0.0.1 closes it, and 0.0.0.0 keeps it"
+        )
     }
 
     private var ports: Finding? {

@@ -1,3 +1,4 @@
+import Backups
 import ControlAPI
 import Model
 import Planning
@@ -13,6 +14,15 @@ enum VolumeFindings {
             $0.volume.setAside == .diverged || $0.leftWrites != nil || snapshot.bindingAdvice(for: $0) != nil
         }
         return doubtful.compactMap { finding(overview.summary(of: $0)) } + spread(in: snapshot)
+    }
+
+    /// The data of services while backups are not set up.
+    static func withoutBackups(in snapshot: Snapshot, at now: Timestamp) -> [Finding] {
+        guard BackupOverview(snapshot: snapshot, now: now).unsavedPlaces != nil else { return [] }
+        let alert = Alert(
+            .backupMissing, about: .cluster, reason: "services keep data, and the cluster makes no backups",
+            advice: ("Set them up, or give --reminder off", "clusterctl backup configure --target TARGET"))
+        return [Finding(alert, for: .volume)]
     }
 
     /// Standby copies and CSI volumes.

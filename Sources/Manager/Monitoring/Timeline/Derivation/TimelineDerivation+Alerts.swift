@@ -5,7 +5,9 @@ import Store
 /// The records of alerts that begin, become critical or end in the `AlertJournal`.
 extension TimelineDerivation {
     /// The kinds whose texts are about the volumes of the whole cluster.
-    private static let volumeKinds = [Alert.Kind.backupFailed, .drillFailed, .copyTooOld, .volumeProblem].map(
+    private static let volumeKinds = [
+        Alert.Kind.backupFailed, .backupMissing, .drillFailed, .copyTooOld, .volumeProblem,
+    ].map(
         \.rawValue)
     /// The kinds whose texts may name other services than their object.
     private static let sharedKinds = [Alert.Kind.routeProblem, .certificateNotRenewed, .repositoryProblem].map(

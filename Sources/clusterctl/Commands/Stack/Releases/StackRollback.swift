@@ -24,7 +24,7 @@ enum StackRollback: Command {
             "One-time services such as migrations get their earlier settings, and do not run. Without --with-data, no data is restored.",
             "--with-data stops the stack, and sets its current data aside. "
                 + "A release that changes an image or runs a one-time service takes snapshots of volumes with the "
-                + "driver martlet. Other volumes and directories are saved if the files have x-martlet.save_data.",
+                + "driver martlet. Other volumes and directories are backed up before a one-time service if backups are on, and before each such release with x-martlet.save_data.",
         ],
         examples: [
             .init("clusterctl stack rollback shop --to 3 --plan", "Show what a rollback to release 3 would change"),
