@@ -79,7 +79,7 @@ build: deps
 	MARTLET_WARNINGS=errors $(PROGRAMS)
 
 release: deps
-	@echo 'make release: 10 to 30 minutes on two cores the first time'
+	@echo 'make release: 10 to 35 minutes on two cores the first time'
 	$(PROGRAMS) $(RELEASE)
 
 # These take the programs from $(BUILT) and build nothing: BUILT=.build/debug packages a debug build.
@@ -107,7 +107,7 @@ install:
 	BUILT=$(BUILT) deploy/package/stage '$(DESTDIR)' $(PREFIX) /etc/systemd/system
 
 test: deps
-	@echo 'make test: 20 to 60 minutes on two cores, depending on their speed'
+	@echo 'make test: 20 to 70 minutes on two cores, depending on their speed'
 	SWIFT=$(SWIFT) BUILD_FLAGS='$(TEST_FLAGS)' Tests/run
 
 check: deps
